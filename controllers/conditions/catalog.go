@@ -220,9 +220,11 @@ var Catalog = []Condition{
 		Reasons: []Reason{
 			{ReasonWithinLimits, "False", "The backlog is within `spec.backlog`.", ""},
 			{ReasonTooManyRows, "True", "More rows are eligible or blocked than `backlog.limitRows`. From 10,000 on, that is an estimate.", "Check the other conditions for the cause."},
-			{ReasonTableTooLarge, "True", "The table is larger than `backlog.limitBytes`.",
+			{
+				ReasonTableTooLarge, "True", "The table is larger than `backlog.limitBytes`.",
 				"Delete published rows with `retention`, and check that VACUUM is not blocked. " +
-					"The files keep their size after a backlog: [get the space back](database.md#get-the-space-back)."},
+					"The files keep their size after a backlog: [get the space back](database.md#get-the-space-back).",
+			},
 			{ReasonCountingStops, "Unknown", "The row count has reached its cap, which is below `limitRows`, and the relays give no estimate.", "Update `spec.image`, lower `limitRows`, or use `limitBytes`."},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
 		},

@@ -18,7 +18,7 @@ var auditMutations = []mutation{
 	},
 	{
 		"a probe that never returns to the beginning",
-		overlay.Change{File: shards + "/audit.go", Old: `p.store.searches.Load() == p.searches`, New: `false`},
+		overlay.Change{File: shards + "/audit.go", Old: `p.store.lowRowSearches.Load() == p.searches`, New: `false`},
 		test{shards, "TestConformance/plain table/a probe sees a row below the positions of claims"},
 	},
 	{

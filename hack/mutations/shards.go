@@ -122,6 +122,21 @@ var shardMutations = []mutation{
 		test{shards, "TestRepublishedRowHoldsBackItsKeyBehindDeadRows"},
 	},
 	{
+		"a retry that passes a requeued row after a takeover",
+		overlay.Change{File: shards + "/retries.go", Old: `c.cursor.Rescan(shard.Shard)`},
+		test{shards, "TestRowThatTheUserQueuesAgainPrecedesItsBlockedRowsAfterATakeover"},
+	},
+	{
+		"a position among retries that outlasts too many keys",
+		overlay.Change{File: shards + "/survey.go", Old: `c.cursor.ForgetDelayed() // Without`, New: `// Without`},
+		test{shards, "TestClearedFailuresOfMoreKeysThanAreListedAreRetried"},
+	},
+	{
+		"a search for low rows that ends at a lowered watermark",
+		overlay.Change{File: shards + "/search.go", Old: `max(highest, view.Position(shard))`, New: `min(max(highest, view.Position(shard)), view.Watermark())`},
+		test{shards, "TestRowAboveALoweredWatermarkIsFound"},
+	},
+	{
 		"shards that do not take turns",
 		overlay.Change{File: shards + "/plan.go", Old: `lane.claimedAt = now`, New: `_ = now`},
 		test{shards, "TestEveryShardIsServedWithinABoundedNumberOfBatches"},

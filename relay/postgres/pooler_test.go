@@ -92,7 +92,10 @@ func TestBackendOfAnotherClientIsLeftAlone(t *testing.T) {
 			return err
 		}},
 		"Query": {use: func(ctx context.Context, s switched) error {
-			_, err := postgres.Guard(s.session).Query(ctx, takeLock)
+			rows, err := postgres.Guard(s.session).Query(ctx, takeLock)
+			if err == nil {
+				defer rows.Close()
+			}
 			return err
 		}},
 		"QueryRow": {use: func(ctx context.Context, s switched) error {
@@ -141,8 +144,9 @@ func TestBackendOfAnotherClientIsLeftAlone(t *testing.T) {
 			application := func(sql string) *pgx.Conn {
 				conn, err := pgx.Connect(ctx, pooler.URI(d.Name, d.Role)+"?default_query_exec_mode=simple_protocol")
 				require.NoError(t, err)
-				t.Cleanup(func() { _ = conn.Close(context.Background()) })
-				database.Exec(t, conn, sql)
+				t.Cleanup(func() { _ = conn.Close(context.WithoutCancel(ctx)) })
+				_, err = conn.Exec(ctx, sql)
+				require.NoError(t, err)
 				return conn
 			}
 			application("BEGIN")

@@ -27,6 +27,7 @@ func TestDowngradeFromAndUpgradeToThisVersionTakeOverOpenEntries(t *testing.T) {
 }
 
 func takeOverOpenEntriesBothWays(t *testing.T, previous string) {
+	t.Helper()
 	for tables, printer := range map[string]string{"previous tables": previous, "current tables": binary} {
 		for direction, rollout := range map[string]struct{ from, to string }{"upgrade": {previous, binary}, "downgrade": {binary, previous}} {
 			for fate, at := range map[string]step{"answer lost": answerLost, "late request": requestOnItsWay} {

@@ -15,7 +15,7 @@ import (
 type probe struct {
 	store  *Store
 	prober sqlstore.Prober
-	// searches is Store.searches at the end of the last probe.
+	// searches is Store.lowRowSearches at the end of the last probe.
 	searches int64
 }
 
@@ -33,7 +33,7 @@ type shardHeads struct {
 }
 
 func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
-	session := p.store.awaitFirstClaim(ctx)
+	session := p.store.awaitFirstClaims(ctx)
 	if err := p.updatePositions(ctx, session); err != nil {
 		return event.QueueSnapshot{}, p.store.HandleError("probe the table", err)
 	}
@@ -66,9 +66,9 @@ func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 // updatePositions searches for low rows itself if that job has not run, so the audit does not depend on it.
 func (p *probe) updatePositions(ctx context.Context, session *session) error {
 	err := p.store.survey(ctx, session)
-	if err == nil && p.store.searches.Load() == p.searches {
+	if err == nil && p.store.lowRowSearches.Load() == p.searches {
 		err = p.store.FindLowRows(ctx)
 	}
-	p.searches = p.store.searches.Load()
+	p.searches = p.store.lowRowSearches.Load()
 	return err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -101,6 +102,34 @@ func TestOneSearchFindsEveryLowRowOfATableWithoutDeadRows(t *testing.T) {
 	}
 	w := q.measure(func() { require.NoError(t, r.store.FindLowRows(t.Context())) })
 	require.Less(t, w.Buffers, 200, "one range covers all old numbers")
+}
+
+// Two instances of an application draw their ids in blocks, and relays do not read the sequence.
+func TestRowAboveALoweredWatermarkIsFound(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	q.StoreConfig.Order = sqlstore.Order{}
+	r := q.idleRelay()
+	for _, row := range []struct {
+		id   int
+		name string
+	}{{101, "c1"}, {51, "a1"}, {52, "b1"}} {
+		q.Exec(outboxtest.InsertWithIDSQL(row.id, row.name))
+		require.NoError(t, r.store.FindLowRows(t.Context()))
+		require.Equal(t, row.name, r.Drain())
+	}
+}
+
+func TestRelayThatSeesNeitherEventsNorTheSequencePassesDeadRows(t *testing.T) {
+	q := newMeasuredQueue(t)
+	q.StoreConfig.Order = sqlstore.Order{}
+	watcher := q.relay()
+	q.leaveDeadRows(q.relay())
+	q.Insert("z1")
+	require.Equal(t, 1, watcher.eligible(t))
+	q.Exec("DELETE FROM outbox")
+	require.Zero(t, watcher.eligible(t))
+	q.requireCheapSample(watcher)
 }
 
 func TestSearchReadsOnlyQueuedRowsWhateverTheStatistics(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 // Backlog measures all shards; backlog.sql has the limits. Events in flight count as eligible, because the table does not
 // show them.
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
-	session := s.awaitFirstClaim(ctx)
+	session := s.awaitFirstClaims(ctx)
 	found, metDeadRows, err := s.sample(ctx, session)
 	// A scan marks the dead entries that no snapshot needs, so only a second one shows whether they stay.
 	if err == nil && metDeadRows {
@@ -36,11 +36,16 @@ func (s *Store) sample(ctx context.Context, session *session) (found event.Backl
 		return found, false, err
 	}
 	err = s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
-		var inDoubt, deadWork int64
-		args := tableArgs(session.viewAndSkip())
-		scan := func(result pgx.CollectableRow) (event.Backlog, error) { return scanSample(result, &deadWork) }
-		found, err = s.SampleBacklog(ctx, conn, s.countInDoubt(stmts, &inDoubt), stmts, scan, args)
-		found.InDoubt, metDeadRows = inDoubt, deadWork > maxDeadWork && !s.deadDelayedRows.exist()
+		var inDoubt int64
+		var extra sampleExtras
+		view, skip := session.viewAndSkip()
+		args := tableArgs(view, skip)
+		found, err = s.SampleBacklog(ctx, conn, s.countInDoubt(stmts, &inDoubt), stmts, extra.scanSample, args)
+		found.InDoubt, metDeadRows = inDoubt, extra.deadWork > maxDeadWork && !s.deadDelayedRows.exist()
+		// Without the sequence, a relay whose shards get no events would never see a number.
+		if err == nil && extra.highestHead != nil && !stmts.Layout.Sequence.HasPosition() {
+			session.cursor.NoteDrawn(view, *extra.highestHead)
+		}
 		if err == nil {
 			s.ExplainBacklog(ctx, conn, stmts, &found, args)
 		}
@@ -49,12 +54,19 @@ func (s *Store) sample(ctx context.Context, session *session) (found event.Backl
 	return found, metDeadRows, err
 }
 
-func scanSample(result pgx.CollectableRow, deadWork *int64) (event.Backlog, error) {
+// sampleExtras are the columns of backlog.sql that only the store needs.
+type sampleExtras struct {
+	deadWork    int64
+	highestHead *int64
+}
+
+func (e *sampleExtras) scanSample(result pgx.CollectableRow) (event.Backlog, error) {
 	b := event.Backlog{Cap: sqlstore.BacklogCap}
 	var eligible, unsent pgtype.Timestamptz
 	err := sqlstore.ScanTargets{
 		"sampled_at": &b.SampledAt, "oldest_eligible": &eligible, "oldest_unsent": &unsent, "eligible": &b.Eligible, "blocked": &b.Blocked,
-		"failed": &b.Failed, "active_shards": &b.ActiveKeys, "inserted": &b.Inserted, "dead_work": deadWork,
+		"failed": &b.Failed, "active_shards": &b.ActiveKeys, "inserted": &b.Inserted,
+		"dead_work": &e.deadWork, "highest_head": &e.highestHead,
 	}.Scan(result)
 	b.OldestEligible, b.OldestUnsent = sqlstore.Age(b.SampledAt, eligible), sqlstore.Age(b.SampledAt, unsent)
 	return b, err

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
@@ -42,6 +43,22 @@ func TestRowThatTheUserQueuesAgainPrecedesItsBlockedRows(t *testing.T) {
 	require.Empty(t, r.Drain())
 	q.Exec("UPDATE outbox SET failed_at = NULL, next_attempt_at = NULL, attempts = NULL WHERE payload = 'a1'")
 	require.Equal(t, "a1 a2 a3", r.Drain())
+}
+
+func TestRowThatTheUserQueuesAgainPrecedesItsBlockedRowsAfterATakeover(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	first, next := q.relay(), q.relay()
+	q.halt(first)
+	q.skipLookback()
+	require.Empty(t, next.Drain())
+	next.Backlog() // Its positions in the other relay's shards pass the FAILED row.
+	q.Exec("UPDATE outbox SET failed_at = NULL, next_attempt_at = NULL WHERE payload = 'a1'")
+	first.follow(t)
+	require.Equal(t, "a2", q.Where("next_attempt_at <= now()"))
+	first.store.End()
+	rebalance(t, []relay{next}, shards.Count)
+	require.Equal(t, "a1 a2 a3", next.Drain())
 }
 
 func TestRepairDuringAClaimKeepsTheOrder(t *testing.T) {

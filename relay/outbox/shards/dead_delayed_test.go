@@ -31,7 +31,7 @@ func (q *queue) leaveDeadDelayedRows() (release func()) {
 // survey lets the relay see the latest statistics, and samples the table.
 func (q *queue) survey(r relay) event.Backlog {
 	q.totalWork()
-	r.store.AllowSearchForKeys()
+	r.store.AllowCompleteListing()
 	return r.Backlog()
 }
 
@@ -103,7 +103,7 @@ func TestRowHoldsBackItsKeyAtOnceBehindDeadRows(t *testing.T) {
 			other := q.relay()
 			rebalance(q.t, []relay{r, other}, 16, 16)
 			q.survey(r)
-			q.Exec(outboxtest.InsertWithIDSQL(7, "a1") + ";" + later)
+			q.Exec(outboxtest.InsertWithIDSQL(-100_000, "a1") + ";" + later)
 			other.store.End()
 			rebalance(q.t, []relay{r}, shards.Count)
 			return r
@@ -174,11 +174,57 @@ func TestMoreKeysThanAreListedAreCountedAndResumed(t *testing.T) {
 	require.Less(t, q.measure(func() { r.eligible(t) }).Tuples, deadPerKind/2)
 }
 
+func TestClearedFailuresOfMoreKeysThanAreListedAreRetried(t *testing.T) {
+	t.Parallel()
+	q := newMeasuredQueue(t)
+	q.leaveDeadDelayedRows()
+	q.Exec(`INSERT INTO outbox (key, payload, failed_at, next_attempt_at)
+		SELECT n, 'x', now(), now() - interval '1 min' FROM generate_series(0, $1::int) AS n`, shards.MaxListedKeys)
+	r := q.relayPastDeadRows()
+	require.Empty(t, r.Drain())
+	q.Exec(clearFailure)
+	require.Equal(t, sqlstore.BacklogCap, q.survey(r).Eligible)
+	r.follow(t)
+	require.NotEmpty(t, r.Claim().Events)
+}
+
+func TestClearedFailureWaitsForNoRetryWithoutOrdering(t *testing.T) {
+	t.Parallel()
+	q := newMeasuredQueue(t)
+	q.StoreConfig.Order = sqlstore.Order{}
+	q.leaveDeadDelayedRows()
+	q.Insert("a1 a2")
+	q.Exec(`UPDATE outbox SET next_attempt_at = now() + interval '1 hour' WHERE payload = 'a1';
+		UPDATE outbox SET next_attempt_at = now() - interval '1 min', failed_at = now() WHERE payload = 'a2'`)
+	r := q.relayPastDeadRows()
+	q.Exec(clearFailure)
+	require.Equal(t, 1, q.survey(r).Eligible)
+	require.Equal(t, "a2", r.Drain())
+}
+
+func TestRecentLowRowThatAnotherRelayHasRefusedIsCounted(t *testing.T) {
+	t.Parallel()
+	q := newMeasuredQueue(t)
+	q.leaveDeadDelayedRows()
+	r := q.relayPastDeadRows()
+	q.Exec(outboxtest.InsertWithIDSQL(deadPerKind, "c1") + "; UPDATE outbox SET failed_at = now()")
+	require.Equal(t, 1, q.survey(r).Failed)
+}
+
+func TestDeletedRetriesAreNotReadBeforeTheirTime(t *testing.T) {
+	t.Parallel()
+	q := newMeasuredQueue(t)
+	q.leaveDeadDelayedRows()
+	q.Exec("INSERT INTO outbox (next_attempt_at) SELECT now() + interval '1 hour' FROM generate_series(1, 1000); DELETE FROM outbox")
+	r := q.relayPastDeadRows()
+	require.Less(t, q.measure(func() { r.Drain() }).Tuples, 100)
+}
+
 func TestScansReturnToTheBeginningAfterVacuum(t *testing.T) {
 	q := newMeasuredQueue(t)
 	release := q.leaveDeadDelayedRows()
 	r := q.relayPastDeadRows()
-	q.Exec("INSERT INTO outbox (id, key, payload, next_attempt_at) OVERRIDING SYSTEM VALUE VALUES (-1, 'c', 'c1', '2001-01-01')")
+	q.Exec("INSERT INTO outbox (id, key, payload, next_attempt_at) OVERRIDING SYSTEM VALUE VALUES (-100000, 'c', 'c1', '2001-01-01')")
 	release()
 	outboxtest.Eventually(t, "vacuum removes the dead rows", func() bool {
 		q.Exec("VACUUM (INDEX_CLEANUP) outbox")

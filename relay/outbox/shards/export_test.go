@@ -43,8 +43,8 @@ const (
 // KnowsDeadDelayedRows says whether scans of delayed and FAILED rows keep positions.
 func (s *Store) KnowsDeadDelayedRows() bool { return s.deadDelayedRows.exist() }
 
-// AllowSearchForKeys ends the pause after the last search, which depends on the speed of the machine.
-func (s *Store) AllowSearchForKeys() { s.watchingSession().survey.nextSearch.reset(0) }
+// AllowCompleteListing ends the pause after the last one, which depends on the speed of the machine.
+func (s *Store) AllowCompleteListing() { s.watchingSession().survey.nextComplete.reset(0) }
 
 // DoubtEvent puts an event in doubt, as a settle does that finds its row changed.
 func (s *Store) DoubtEvent(shard int64, eventID string) {

@@ -35,6 +35,8 @@ type planner struct {
 type schedule struct {
 	queued, retries lane
 	retriesDue      bool
+	// hasLookedAtRetries is set by the first findRetries after the shard was taken.
+	hasLookedAtRetries bool
 	// retriesInUse is set while a batch has the shard's delayed rows, or findRetries is unblocking them. Only one of the two
 	// may work on these rows at a time.
 	retriesInUse bool
@@ -376,6 +378,14 @@ func (p *planner) setRetriesDue(shard int64, due bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.shards[shard].retriesDue = due
+}
+
+func (p *planner) isFirstLookAtRetries(shard int64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	isFirst := !p.shards[shard].hasLookedAtRetries
+	p.shards[shard].hasLookedAtRetries = true
+	return isFirst
 }
 
 // mayBlockMore follows a claim that has marked rows as blocked, and may not have reached the last of them.

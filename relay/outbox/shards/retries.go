@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
@@ -53,6 +54,8 @@ type retrySearch struct {
 	lastKey atomic.Pointer[int64]
 	// hasTooManyKeys is set while the survey cannot list the keys of delayed rows.
 	hasTooManyKeys atomic.Bool
+	// scanningDue lets a scan of retries start where the previous one has ended.
+	scanningDue sync.Mutex
 }
 
 // keysPerSearch takes about two milliseconds.
@@ -64,7 +67,8 @@ func (s *Store) findRetries(ctx context.Context, session *session) error {
 	if !session.retries.hasDelayed.Load() {
 		return nil
 	}
-	// Among dead rows, claims only assume delayed ones. An idle relay then looks once for each claim.
+	// Among dead rows every claim sets the flag without looking, and none clears it. It is cleared here,
+	// so that an idle relay does not look for retries at every tick.
 	if s.deadDelayedRows.exist() {
 		session.retries.hasDelayed.Store(false)
 	}
@@ -81,10 +85,17 @@ func (s *Store) findRetries(ctx context.Context, session *session) error {
 		c.rescanForKeys(unblocked)
 		var isDue bool
 		for _, shard := range found {
-			if shard.HasRetry && shards[shard.Shard].Owned {
+			if !shards[shard.Shard].Owned {
+				continue
+			}
+			// The previous owner may have unblocked a key whose blocking row the user has queued again.
+			if c.planner.isFirstLookAtRetries(shard.Shard) && shard.IsDue {
+				c.cursor.Rescan(shard.Shard)
+			}
+			if shard.HasRetry {
 				c.retries.hasDelayed.Store(true)
 			}
-			if shard.IsDue && shards[shard.Shard].Owned {
+			if shard.IsDue {
 				c.planner.setRetriesDue(shard.Shard, true)
 				isDue = true
 			}
@@ -105,6 +116,8 @@ type dueShard struct {
 
 // findDueShards ends tx. Among dead rows it also moves the positions of retries.
 func (c *connection) findDueShards(ctx context.Context, tx *transaction) ([]dueShard, error) {
+	c.retries.scanningDue.Lock()
+	defer c.retries.scanningDue.Unlock()
 	before, skip := c.viewAndSkip()
 	args := pgx.NamedArgs{"due_from": dueFrom(before), "pending_removal": skip}
 	found, err := commitWith(ctx, tx, pgx.RowToStructByName[dueShard], "due_shards", args)
@@ -134,7 +147,9 @@ func (c *connection) nextDelayedKeys(ctx context.Context) (keys []int64, err err
 		c.retries.hasDelayed.Store(true)
 	} else if err == nil {
 		c.retries.lastKey.Store(nil)
-		c.retries.hasTooManyKeys.CompareAndSwap(!isListed, false) // The next survey counts them again.
+		if !isListed { // All keys are visited, so the next survey may count them again.
+			c.retries.hasTooManyKeys.Store(false)
+		}
 	}
 	return keys, err
 }

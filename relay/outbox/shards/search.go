@@ -17,12 +17,12 @@ import (
 // belongs to one row, so the range of a search bounds its work, however many rows are dead or uncommitted.
 
 const (
-	// lookback is how many numbers below the watermark are searched each time. An application that
+	// lookback is how many numbers below the highest position are searched each time. An application that
 	// draws its numbers in blocks inserts rows there.
 	lookback = 10_000
 	// searchRange is how many numbers one statement covers where dead rows are dense. It takes about
-	// 1,200 pages for events of 512 bytes, and the sweep passes a million dead rows in six minutes.
-	searchRange = 15_000
+	// 1,000 pages for events of 512 bytes, and the sweep passes a million dead rows in seven minutes.
+	searchRange = 12_000
 	// rangeGrowth lets the sweep cross a billion numbers without rows in six statements.
 	rangeGrowth = 8
 )
@@ -43,19 +43,24 @@ func (s *Store) FindLowRows(ctx context.Context) error {
 	session := s.watchingSession()
 	session.sweep.mu.Lock()
 	defer session.sweep.mu.Unlock()
-	s.searches.Add(1)
+	s.lowRowSearches.Add(1)
 	view := session.cursor.View()
-	watermark := view.Watermark()
-	recent := max(watermark, cursor.Start+lookback) - lookback
+	highest := cursor.Start // It is above the watermark after a low row has lowered that.
+	for _, shard := range owner.All() {
+		highest = max(highest, view.Position(shard))
+	}
+	recent := lookBack(highest)
 	var err error
 	if passed := shardsAbove(view, recent); len(passed) > 0 {
-		_, err = s.search(ctx, session, passed, recent, watermark)
+		_, err = s.search(ctx, session, passed, recent, highest)
 	}
 	if err == nil {
 		err = s.sweepOldNumbers(ctx, session, recent)
 	}
 	return s.HandleError("find rows below the scan positions", err)
 }
+
+func lookBack(from int64) int64 { return max(from, cursor.Start+lookback) - lookback }
 
 func shardsAbove(view *cursor.View, number int64) []int64 {
 	return slices.DeleteFunc(owner.All(), func(shard int64) bool { return view.Position(shard) <= number })

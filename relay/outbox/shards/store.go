@@ -43,11 +43,11 @@ type Store struct {
 	deadDelayedRows deadRows
 	// startingUntil ends the time in which surveys wait for the first claim.
 	startingUntil timer
-	// searches counts the calls of FindLowRows.
-	searches  atomic.Int64
-	purged    purgePosition
-	survivals survivals
-	history   journal.History
+	// lowRowSearches counts the calls of FindLowRows.
+	lowRowSearches atomic.Int64
+	purged         purgePosition
+	survivals      survivals
+	history        journal.History
 	// keyFormatHash is a part of the digest of each row in the journal.
 	keyFormatHash int64
 }

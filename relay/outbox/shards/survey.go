@@ -20,12 +20,14 @@ import (
 // survey is the state that a session's surveys share.
 type survey struct {
 	mu sync.Mutex
-	// searched is the table's state at the last search for delayed keys, and searchedFrom is where that
-	// search has left cursor.UnlistedFrom.
-	searched     surveyState
-	searchedFrom int64
-	searchedAt   time.Time
-	nextSearch   timer
+	// complete describes the last complete listing of delayed keys: the table's state, the time, and
+	// where it has left cursor.UnlistedFrom.
+	complete struct {
+		state        surveyState
+		at           time.Time
+		unlistedFrom int64
+	}
+	nextComplete timer
 }
 
 // surveyState is the result of survey_state.sql.
@@ -55,10 +57,11 @@ func (s *Store) prepareForDeadRows(ctx context.Context, session *session) {
 	if err != nil || state.DeadRows < manyDeadRows || state.SequencePosition == nil {
 		return
 	}
+	session.beganAmongDeadRows = true
 	if state.Updates > 0 { // Without an update, no row was ever delayed.
 		s.deadDelayedRows.noteFound()
 	}
-	session.cursor.NoteSequence(before, *state.SequencePosition)
+	session.cursor.NoteDrawn(before, *state.SequencePosition)
 	_ = s.awaitWatermark(ctx, session)
 }
 
@@ -67,7 +70,7 @@ func (s *Store) prepareForDeadRows(ctx context.Context, session *session) {
 func (s *Store) awaitWatermark(ctx context.Context, session *session) error {
 	const poll = cursor.LongWriterAfter / 10
 	drawn := session.cursor.View().Highest()
-	for range 12 {
+	for waited := time.Duration(0); waited <= cursor.LongWriterAfter+poll; waited += poll {
 		if err := s.advanceWatermark(ctx, session); err != nil || session.cursor.View().Watermark() >= drawn {
 			return err
 		}
@@ -78,12 +81,22 @@ func (s *Store) awaitWatermark(ctx context.Context, session *session) error {
 	return nil
 }
 
-// firstClaimWait is how long after the start of a relay a survey waits for the first claim.
+// firstClaimWait is how long after the start of a relay a survey waits for the first claims.
 const firstClaimWait = 5 * time.Second
 
-// awaitFirstClaim keeps a starting relay from stepping over the same dead rows with and without a session.
-func (s *Store) awaitFirstClaim(ctx context.Context) *session {
-	for s.watchingSession().cursor.View().IsFresh() && !s.startingUntil.hasExpired() && ctx.Err() == nil {
+// isStarting says whether claims are about to step over the rows that a survey would.
+func (s *session) isStarting() bool {
+	view := s.cursor.View()
+	if view.IsFresh() || !s.beganAmongDeadRows {
+		return view.IsFresh()
+	}
+	isUnscanned := func(shard int64) bool { return view.Position(shard) == cursor.Start }
+	return s.owner.LacksShardsFor() > 0 || slices.ContainsFunc(owner.Owned(s.owner.Shards()), isUnscanned)
+}
+
+// awaitFirstClaims keeps a starting relay from stepping over the same dead rows twice.
+func (s *Store) awaitFirstClaims(ctx context.Context) *session {
+	for !s.startingUntil.hasExpired() && s.watchingSession().isStarting() && ctx.Err() == nil {
 		_ = job.Sleep(ctx, 20*time.Millisecond) // The loop notices the end of ctx.
 	}
 	return s.watchingSession()
@@ -131,7 +144,7 @@ func (s *Store) followWriters(ctx context.Context, session *session) (surveyStat
 	case *position < before.Highest(): // The sequence has been set back.
 		session.cursor.Forget()
 	default:
-		session.cursor.NoteSequence(before, *position)
+		session.cursor.NoteDrawn(before, *position)
 	}
 	if session.cursor.View().WatermarkLag() > toleratedLag {
 		err = s.awaitWatermark(ctx, session)
@@ -183,11 +196,12 @@ const (
 	// maxListedKeys bounds the lookups of a listing and of a sample. With more keys, scans of delayed and
 	// FAILED rows start at the beginning.
 	maxListedKeys = 10_000
-	// A search for delayed keys reads two indexes whole, though not the rows below its position. It runs
-	// after updates of the table, and then pauses for a hundred times as long, up to maxSearchPause.
-	searchPause, maxSearchPause = 100, 15 * time.Second
-	// searchKeysEvery is for rows that are inserted as delayed or FAILED.
-	searchKeysEvery = 5 * time.Minute
+	// A complete listing also finds keys that were not listed before. It reads two indexes whole, though
+	// not the rows below its position. It runs after updates of the table, and then pauses for a
+	// hundred times as long, up to maxListingPause.
+	listingPause, maxListingPause = 100, 15 * time.Second
+	// completeListingEvery is for rows that are inserted as delayed or FAILED.
+	completeListingEvery = 5 * time.Minute
 )
 
 // followDelayedRows lists the keys of delayed and FAILED rows while dead rows are among them.
@@ -197,49 +211,49 @@ func (s *Store) followDelayedRows(ctx context.Context, session *session, state s
 		session.cursor.ForgetDelayed()
 		return nil
 	}
-	if last := &session.survey.searched; state.Replayed != last.Replayed {
+	if last := &session.survey.complete.state; state.Replayed != last.Replayed {
 		session.cursor.ForgetDelayed() // A republished row is delayed below every position.
 		last.Replayed = state.Replayed
 	}
 	return s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
-		if _, err := c.findDueShards(ctx, c.begin()); err != nil {
+		if err := c.listDelayedKeys(ctx, state); err != nil {
 			return err
 		}
-		return c.listDelayedKeys(ctx, state)
+		_, err := c.findDueShards(ctx, c.begin())
+		return err
 	})
 }
 
 func (c *connection) listDelayedKeys(ctx context.Context, state surveyState) error {
-	last, before := &c.survey, c.cursor.View()
+	last, before := &c.survey.complete, c.cursor.View()
 	from, listed := unlistedFrom(before, owner.All()), before.ListedKeys()
-	hasChanged := listed == nil || state.Updates != last.searched.Updates || from < last.searchedFrom || time.Since(last.searchedAt) > searchKeysEvery
-	search := hasChanged && last.nextSearch.hasExpired() || listed == nil && !c.retries.hasTooManyKeys.Load()
-	if !search && len(listed) == 0 {
+	hasChanged := listed == nil || state.Updates != last.state.Updates || from < last.unlistedFrom || time.Since(last.at) > completeListingEvery
+	isComplete := hasChanged && c.survey.nextComplete.hasExpired() || listed == nil && !c.retries.hasTooManyKeys.Load()
+	if !isComplete && len(listed) == 0 {
 		return nil
 	}
 	args := listedArgs(before, owner.All())
-	args["search"], args["unlisted_from"], args["limit"] = search, from, maxListedKeys+1
+	// Another relay may have refused a recent low row before this one has seen it.
+	args["is_complete"], args["unlisted_from"], args["limit"] = isComplete, lookBack(from), maxListedKeys+1
 	begun := time.Now()
 	heads, err := commitWith(ctx, c.begin(), pgx.RowToStructByName[cursor.Head], "delayed_heads", args)
-	if search {
-		last.nextSearch.reset(min(searchPause*time.Since(begun), maxSearchPause))
+	if isComplete {
+		c.survey.nextComplete.reset(min(listingPause*time.Since(begun), maxListingPause))
 	}
 	if err != nil {
 		return err
 	}
-	c.retries.hasTooManyKeys.Store(len(heads) > maxListedKeys)
-	if len(heads) > maxListedKeys {
-		if listed != nil {
-			c.cursor.ForgetDelayed()
-		}
-		return nil
-	}
-	c.cursor.Listed(before, heads, search)
 	if len(heads) > 0 {
 		c.retries.hasDelayed.Store(true)
 	}
-	if search {
-		last.searched, last.searchedFrom, last.searchedAt = state, unlistedFrom(c.cursor.View(), owner.All()), begun
+	c.retries.hasTooManyKeys.Store(len(heads) > maxListedKeys)
+	if len(heads) > maxListedKeys {
+		c.cursor.ForgetDelayed() // Without a listing, only a scan from the beginning finds a retry with an old due time.
+		return nil
+	}
+	c.cursor.Listed(before, heads, isComplete)
+	if isComplete {
+		last.state, last.at, last.unlistedFrom = state, begun, unlistedFrom(c.cursor.View(), owner.All())
 	}
 	return nil
 }

@@ -37,8 +37,10 @@ func TestWakerLeavesBackendsOfOtherClientsAlone(t *testing.T) {
 			return
 		}
 		require.NoError(t, pooler.SetMode(ctx, "transaction"))
-		database.Exec(t, conn, "SELECT 1") // The pooler takes the backend back after this.
-		database.Exec(t, application, "BEGIN")
+		_, err = conn.Exec(ctx, "SELECT 1") // The pooler takes the backend back after this.
+		require.NoError(t, err)
+		_, err = application.Exec(ctx, "BEGIN")
+		require.NoError(t, err)
 	}}).Run(ctx, func(fn func(*pgx.Conn)) bool {
 		fn(conn)
 		if q.isLocked() {

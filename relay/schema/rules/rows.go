@@ -128,7 +128,9 @@ func isQueueEmpty(ctx context.Context, db *facts.Session, f facts.Facts) (bool, 
 	if !f.Queue.HasIndexes {
 		return f.Queue.IsEmpty, nil
 	}
-	f.Caller.IsRelay = false // A sample of the table could miss the waiting rows.
+	// A relay searches only a sample of the table, which could miss the waiting rows. So this search
+	// runs as that of a command does.
+	f.Caller.IsRelay = false
 	queued, err := facts.HasRow(ctx, db, f, f.Waiting())
 	return !queued && err == nil, err
 }

@@ -106,12 +106,12 @@ func (c *Cursor) Accept(planned *View, highest int64) bool {
 	return true
 }
 
-// NoteSequence is for a relay that does not claim, and so learns from no scan which numbers have been drawn.
-func (c *Cursor) NoteSequence(before *View, position int64) {
+// NoteDrawn is for a relay whose claims do not show it which numbers have been drawn.
+func (c *Cursor) NoteDrawn(before *View, number int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if w := &c.state.watermark; w.resets == before.watermark.resets {
-		w.highest = max(w.highest, position)
+		w.highest = max(w.highest, number)
 	}
 }
 
@@ -170,8 +170,8 @@ func (c *Cursor) Searched(before *View, s Search) (rewound bool) {
 	defer c.mu.Unlock()
 	position := before.Position(s.Shard)
 	if s.Found >= position {
-		if s.First <= position {
-			c.state.raise(before, s.Shard, min(s.Found, s.Last))
+		if s.First <= position && s.Found > position { // It stays below the row, or the shard might seem drained.
+			c.state.raise(before, s.Shard, min(s.Found-1, s.Last))
 		}
 		return false
 	}
@@ -190,6 +190,13 @@ func (v *View) raise(planned *View, shard, to int64) bool {
 	}
 	s.position = max(s.position, min(to, planned.watermark.value))
 	return true
+}
+
+// Rescan makes the next scan of a shard start at the beginning.
+func (c *Cursor) Rescan(shard int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.state.shards[shard].rewind(Start)
 }
 
 // Forget follows any sign that numbers may be used again.

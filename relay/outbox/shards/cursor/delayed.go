@@ -16,7 +16,7 @@ type delayedKeys struct {
 	first map[int64]int64
 	// blocked are the keys whose first row is marked as blocked, in order.
 	blocked []int64
-	// resets tells a listing that began before ForgetDelayed or ShardsTaken from a later one.
+	// resets tells a listing that began before ForgetDelayed from a later one.
 	resets int
 }
 
@@ -50,16 +50,16 @@ func (v *View) DueFrom(shard int64) time.Time { return v.shards[shard].dueFrom }
 // Head is the first delayed or FAILED row of a key.
 type Head struct {
 	KeyHash, Number int64
-	// Due is the time of the key's first delayed row, unless that row is blocked. It is the zero
-	// time for one that is unset or before 1970.
+	// Due is when the key's next retry is due, or nil without one. It is the zero time for a retry
+	// whose time is before 1970.
 	Due *time.Time
 	// IsBlocked is set if the row is marked as blocked, although no row before it is delayed or FAILED.
 	IsBlocked bool
 }
 
 // Listed notes a listing that was planned from before. It has read the keys that were listed then,
-// and with searched also all other keys from UnlistedFrom on.
-func (c *Cursor) Listed(before *View, heads []Head, searched bool) {
+// and with isComplete also all other keys from UnlistedFrom on.
+func (c *Cursor) Listed(before *View, heads []Head, isComplete bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.state.delayed.resets != before.delayed.resets {
@@ -82,7 +82,7 @@ func (c *Cursor) Listed(before *View, heads []Head, searched bool) {
 	c.state.delayed.first, c.state.delayed.blocked = first, blocked
 	for i := range c.state.shards {
 		// A row that is delayed after the listing's snapshot was queued until then.
-		if s, then := &c.state.shards[i], &before.shards[i]; searched && s.rewinds == then.rewinds {
+		if s, then := &c.state.shards[i], &before.shards[i]; isComplete && s.rewinds == then.rewinds {
 			s.delayedFrom = then.position
 		}
 	}
@@ -110,9 +110,9 @@ func (c *Cursor) RescanForKey(key int64) {
 func (c *Cursor) ShardsTaken(shards []int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.state.delayed.resets++
 	for _, shard := range shards {
-		c.state.shards[shard].delayedFrom = Start
+		s := &c.state.shards[shard]
+		s.delayedFrom, s.rewinds = Start, s.rewinds+1
 	}
 }
 

@@ -1,7 +1,8 @@
 -- Measures the backlog with bounded work: a count at its limit means "or more". Each shard is scanned from the
 -- position that claims or the survey have reached. Its age is that of its first row with a usable time.
 -- Blocked rows keep their mark until they are claimed. If no retry and no FAILED row is left to block them, as after a replay,
--- they count as eligible. dead_work is what the scans of delayed and FAILED rows have read in vain.
+-- they count as eligible. dead_work is what the scans of delayed and FAILED rows have read in vain: a live row takes
+-- one entry of an index, and at most a fiftieth of a page.
 /* relayfleet:backlog */
 WITH heads AS MATERIALIZED (
     SELECT s.shard, h.number AS first, s.last
@@ -57,5 +58,5 @@ SELECT statement_timestamp() AS sampled_at,
        (SELECT count(*) FROM (SELECT shard FROM heads UNION SELECT shard FROM due) AS a) AS active_shards,
        (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
         WHERE s.relid = ANY ({{template "tableAndPartitions" .}})) AS inserted,
-       wasted.work AS dead_work
+       wasted.work AS dead_work, (SELECT max(first) FROM heads) AS highest_head
 FROM wasted;

@@ -1,9 +1,9 @@
 -- Lists the first delayed or FAILED row of each key, with one index lookup per key however many rows it has. It reads the
--- keys that were listed before, and with @search the other keys from the number @unlisted_from on. The index alone rules
--- out the dead rows below that number.
+-- keys that were listed before, and with @is_complete the other keys from the number @unlisted_from on. The index alone rules
+-- out the dead rows below that number. Without ordering, any row of a key may be due first.
 /* relayfleet:delayed_heads */
 WITH RECURSIVE delayed AS (
-    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @search::bool
+    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @is_complete::bool
     UNION ALL
     SELECT n.key_hash, k.nth + 1 FROM delayed AS k CROSS JOIN LATERAL (
         SELECT {{.KeyHash}} AS key_hash FROM {{.Table}} AS o
@@ -11,7 +11,7 @@ WITH RECURSIVE delayed AS (
         ORDER BY {{.KeyHash}}, o.{{.Order}} LIMIT 1) AS n
     WHERE k.nth < @limit::int8
 ), failed AS (
-    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @search::bool
+    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @is_complete::bool
     UNION ALL
     SELECT n.key_hash, k.nth + 1 FROM failed AS k CROSS JOIN LATERAL (
         SELECT {{.KeyHash}} AS key_hash FROM {{.Table}} AS o
@@ -32,8 +32,9 @@ SELECT k.key_hash, LEAST(d.number, f.number) AS number,
        COALESCE(d.due = 'infinity' AND {{if .Halt}}(f.number < d.number) IS NOT TRUE{{else}}true{{end}}, false) AS is_blocked
 FROM keys AS k
 LEFT JOIN LATERAL (
+    SELECT min(r.number) AS number, min(r.due) AS due FROM (
         SELECT o.{{.Order}}::int8 AS number, o.{{.NextAttemptAt}} AS due
-        {{template "fromDelayedRows" .}} LIMIT 1) AS d ON true
+        {{template "fromDelayedRows" .}} LIMIT {{if .ByKey}}1{{else}}1000{{end}}) AS r) AS d ON true
 LEFT JOIN LATERAL (
         SELECT o.{{.Order}}::int8 AS number
         {{template "fromFailedRows" .}} LIMIT 1) AS f ON true

@@ -1,4 +1,4 @@
--- For each shard, whether it has a retry, whether that is due, and the time at which its next scan may start.
+-- For each shard, whether it has a retry before the next survey, whether that is due, and the time at which its next scan may start.
 -- That time leaves two seconds for a replay to commit. delayed_heads.sql finds a slower one.
 /* relayfleet:due_shards */
 SELECT s.shard, d.due IS NOT NULL AS has_retry, (d.due <= statement_timestamp()) IS TRUE AS is_due,
@@ -8,7 +8,8 @@ LEFT JOIN LATERAL (
         SELECT o.{{.NextAttemptAt}} AS due
         FROM {{.Table}} AS o
         WHERE {{template "isDelayed" .}}
-          AND {{.Shard}} = ANY (ARRAY[s.shard]) AND o.{{.NextAttemptAt}} >= {{template "dueFrom" .}} AND o.{{.NextAttemptAt}} < 'infinity'
+          AND {{.Shard}} = ANY (ARRAY[s.shard])
+          AND o.{{.NextAttemptAt}} BETWEEN {{template "dueFrom" .}} AND statement_timestamp() + interval '6 s'
           AND o.{{.Order}} <> ALL (@pending_removal::int8[])
         ORDER BY {{.Shard}}, o.{{.NextAttemptAt}} LIMIT 1
 ) AS d ON true;

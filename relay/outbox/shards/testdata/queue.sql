@@ -443,7 +443,7 @@ WITH RECURSIVE keys AS (
 )
 SELECT key_hash FROM keys WHERE nth > 0;
 
--- For each shard, whether it has a retry, whether that is due, and the time at which its next scan may start.
+-- For each shard, whether it has a retry before the next survey, whether that is due, and the time at which its next scan may start.
 -- That time leaves two seconds for a replay to commit. delayed_heads.sql finds a slower one.
 /* relayfleet:due_shards */
 SELECT s.shard, d.due IS NOT NULL AS has_retry, (d.due <= statement_timestamp()) IS TRUE AS is_due,
@@ -453,7 +453,8 @@ LEFT JOIN LATERAL (
         SELECT o."next_attempt_at" AS due
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" >= COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND o."next_attempt_at" < 'infinity'
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard])
+          AND o."next_attempt_at" BETWEEN COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND statement_timestamp() + interval '6 s'
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 1
 ) AS d ON true;
@@ -734,11 +735,11 @@ CROSS JOIN LATERAL (
 ) AS h;
 
 -- Lists the first delayed or FAILED row of each key, with one index lookup per key however many rows it has. It reads the
--- keys that were listed before, and with @search the other keys from the number @unlisted_from on. The index alone rules
--- out the dead rows below that number.
+-- keys that were listed before, and with @is_complete the other keys from the number @unlisted_from on. The index alone rules
+-- out the dead rows below that number. Without ordering, any row of a key may be due first.
 /* relayfleet:delayed_heads */
 WITH RECURSIVE delayed AS (
-    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @search::bool
+    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @is_complete::bool
     UNION ALL
     SELECT n.key_hash, k.nth + 1 FROM delayed AS k CROSS JOIN LATERAL (
         SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash FROM ONLY "public"."outbox" AS o
@@ -746,7 +747,7 @@ WITH RECURSIVE delayed AS (
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS n
     WHERE k.nth < @limit::int8
 ), failed AS (
-    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @search::bool
+    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @is_complete::bool
     UNION ALL
     SELECT n.key_hash, k.nth + 1 FROM failed AS k CROSS JOIN LATERAL (
         SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash FROM ONLY "public"."outbox" AS o
@@ -767,11 +768,12 @@ SELECT k.key_hash, LEAST(d.number, f.number) AS number,
        COALESCE(d.due = 'infinity' AND (f.number < d.number) IS NOT TRUE, false) AS is_blocked
 FROM keys AS k
 LEFT JOIN LATERAL (
+    SELECT min(r.number) AS number, min(r.due) AS due FROM (
         SELECT o."id"::int8 AS number, o."next_attempt_at" AS due
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
-        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS d ON true
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS r) AS d ON true
 LEFT JOIN LATERAL (
         SELECT o."id"::int8 AS number
         FROM ONLY "public"."outbox" AS o
@@ -784,7 +786,8 @@ LIMIT @limit::int8;
 -- Measures the backlog with bounded work: a count at its limit means "or more". Each shard is scanned from the
 -- position that claims or the survey have reached. Its age is that of its first row with a usable time.
 -- Blocked rows keep their mark until they are claimed. If no retry and no FAILED row is left to block them, as after a replay,
--- they count as eligible. dead_work is what the scans of delayed and FAILED rows have read in vain.
+-- they count as eligible. dead_work is what the scans of delayed and FAILED rows have read in vain: a live row takes
+-- one entry of an index, and at most a fiftieth of a page.
 /* relayfleet:backlog */
 WITH heads AS MATERIALIZED (
     SELECT s.shard, h.number AS first, s.last
@@ -886,7 +889,7 @@ SELECT statement_timestamp() AS sampled_at,
        (SELECT count(*) FROM (SELECT shard FROM heads UNION SELECT shard FROM due) AS a) AS active_shards,
        (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
         WHERE s.relid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) AS inserted,
-       wasted.work AS dead_work
+       wasted.work AS dead_work, (SELECT max(first) FROM heads) AS highest_head
 FROM wasted;
 
 -- The size of the table with indexes and partitions, and how many more connections server, database and role allow.
