@@ -10,7 +10,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/wakeup"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
-	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
 )
 

@@ -1,6 +1,7 @@
 -- Part of the audit of progress: the first queued row and the first due retry of each shard, from the positions of the survey.
 -- A row that an open transaction locks is passed over, and so are the later rows of its key: relays publish them, and
 -- remove them later. A relay stops claiming at @max_passed such rows, so the last of that many is not passed over.
+-- The last line runs first, and fixes the moment from which age() counts.
 /* relayfleet:audit_heads */
 SELECT s.shard, d.number AS retry, d.due::text AS due,
        CASE WHEN f.is_locked THEN (
@@ -26,4 +27,5 @@ LEFT JOIN LATERAL (
 LEFT JOIN LATERAL (
         SELECT o.{{.Order}}::int8 AS number, o.{{.NextAttemptAt}} AS due
         {{template "fromDueRows" .}} LIMIT 1
-) AS d ON true;
+) AS d ON true
+WHERE age('3'::xid) IS NOT NULL;

@@ -18,7 +18,8 @@ ARRAY(SELECT w FROM unnest(@long_writers::xid[]) AS w
 {{- end}}
 
 -- An open transaction locks row o. The row's xmax names a transaction, a savepoint or a group of lockers (a multixact).
--- SQL cannot tell which, so each reading that is in range is tried.
+-- SQL cannot tell which, so each reading that is in range is tried. A transaction that began after this one first called age()
+-- does not count: in a drain, settles would otherwise lock one shard after the other while the probe reads them.
 {{define "isLocked" -}}
 (NOT o.xmax = '0' AND EXISTS (
               SELECT FROM (
@@ -28,7 +29,8 @@ ARRAY(SELECT w FROM unnest(@long_writers::xid[]) AS w
                       CASE WHEN mxid_age(o.xmax) BETWEEN 1 AND mxid_age(c.relminmxid) THEN o.xmax END) AS m
                   WHERE c.oid = o.tableoid
               ) AS locker, pg_snapshot_xmax(pg_current_snapshot()) AS newest
-              WHERE CASE WHEN age(locker.xid) <= age(newest::xid) THEN true
+              WHERE CASE WHEN age(locker.xid) <= 0 THEN false
+                         WHEN age(locker.xid) <= age(newest::xid) THEN true
                          WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
                          THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END))
 {{- end}}

@@ -1011,6 +1011,7 @@ SELECT count(*) FROM (
 -- Part of the audit of progress: the first queued row and the first due retry of each shard, from the positions of the survey.
 -- A row that an open transaction locks is passed over, and so are the later rows of its key: relays publish them, and
 -- remove them later. A relay stops claiming at @max_passed such rows, so the last of that many is not passed over.
+-- The last line runs first, and fixes the moment from which age() counts.
 /* relayfleet:audit_heads */
 SELECT s.shard, d.number AS retry, d.due::text AS due,
        CASE WHEN f.is_locked THEN (
@@ -1033,7 +1034,8 @@ SELECT s.shard, d.number AS retry, d.due::text AS due,
                       CASE WHEN mxid_age(o.xmax) BETWEEN 1 AND mxid_age(c.relminmxid) THEN o.xmax END) AS m
                   WHERE c.oid = o.tableoid
               ) AS locker, pg_snapshot_xmax(pg_current_snapshot()) AS newest
-              WHERE CASE WHEN age(locker.xid) <= age(newest::xid) THEN true
+              WHERE CASE WHEN age(locker.xid) <= 0 THEN false
+                         WHEN age(locker.xid) <= age(newest::xid) THEN true
                          WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
                          THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END)) END
        ) ELSE f.number END AS queued
@@ -1047,7 +1049,8 @@ LEFT JOIN LATERAL (
                       CASE WHEN mxid_age(o.xmax) BETWEEN 1 AND mxid_age(c.relminmxid) THEN o.xmax END) AS m
                   WHERE c.oid = o.tableoid
               ) AS locker, pg_snapshot_xmax(pg_current_snapshot()) AS newest
-              WHERE CASE WHEN age(locker.xid) <= age(newest::xid) THEN true
+              WHERE CASE WHEN age(locker.xid) <= 0 THEN false
+                         WHEN age(locker.xid) <= age(newest::xid) THEN true
                          WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
                          THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END)) AS is_locked FROM (
         SELECT o."id"::int8 AS number, o.xmax, o.tableoid
@@ -1064,7 +1067,8 @@ LEFT JOIN LATERAL (
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" BETWEEN COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND statement_timestamp()
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 1
-) AS d ON true;
+) AS d ON true
+WHERE age('3'::xid) IS NOT NULL;
 
 -- Part of the audit of progress: whether row security may hide rows from the role, and which shards have no owner.
 -- It does not read pg_locks: the locks that it tries end with the transaction.
