@@ -74,7 +74,7 @@ var shardMutations = []mutation{
 	{
 		"a shard search that passes an open writer",
 		overlay.Change{File: shards + "/cursor/cursor.go", Old: `min(to, planned.watermark.value)`, New: `min(to, planned.watermark.highest)`},
-		test{shards, "TestSamplePositionPassesNoRowThatWaits"},
+		test{shards + "/cursor", "TestNoScanSkipsACommittedRow"},
 	},
 	{
 		"a shard search that raises a position which it has not covered",

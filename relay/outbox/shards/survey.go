@@ -152,6 +152,10 @@ func (s *Store) followWriters(ctx context.Context, session *session) (surveyStat
 	return state, err
 }
 
+// maxSparseRanges in a row cost about as much as one scan for each shard. A single one shows little,
+// because another relay's scan may have marked its dead entries.
+const maxSparseRanges = 16
+
 // followQueuedRows moves the position of each shard to its first row, or to the watermark.
 // It goes range by range while the numbers are dense, which fetches each page once for all shards.
 func (s *Store) followQueuedRows(ctx context.Context, session *session) error {
@@ -160,7 +164,7 @@ func (s *Store) followQueuedRows(ctx context.Context, session *session) error {
 	behind := slices.DeleteFunc(owner.All(), func(shard int64) bool {
 		return cursor.Distance(view.Position(shard), watermark) <= toleratedLag
 	})
-	for len(behind) > 0 {
+	for sparse := 0; len(behind) > 0 && sparse < maxSparseRanges; {
 		view = session.cursor.View()
 		first := cursor.End
 		for _, shard := range behind {
@@ -179,9 +183,9 @@ func (s *Store) followQueuedRows(ctx context.Context, session *session) error {
 			_, hasRow := found.FirstNumbers[shard]
 			return hasRow || last >= watermark
 		})
-		inAllShards := searchResult{Work: found.Work * Count / int64(len(inRange))}
-		if !inAllShards.isCostly() || view.Watermark() < watermark {
-			break
+		sparse++
+		if found.isCostly() && view.Watermark() >= watermark {
+			sparse = 0
 		}
 	}
 	for _, shard := range behind {
