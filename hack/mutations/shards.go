@@ -92,8 +92,8 @@ var shardMutations = []mutation{
 		test{shards, "TestWatermarkPassesALongTransactionThatHasWrittenNothing/writes and commits at once"},
 	},
 	{
-		"a shard watermark that loses a long writer when it is prepared",
-		overlay.Change{File: shards + "/cursor/watermark.go", Old: `w.lower(below)`, New: `_ = below`},
+		"a shard watermark that loses a long writer when it begins to write",
+		overlay.Change{File: shards + "/cursor/watermark.go", Old: `writing >= 0`, New: `false`},
 		test{shards, "TestWatermarkPassesALongTransactionThatHasWrittenNothing/writes and is prepared"},
 	},
 	{

@@ -24,8 +24,8 @@ const (
 	// such as the 10,000 rows that a sample counts, so that only unbounded work can grow.
 	fewRows  = 10_000
 	manyRows = 10 * fewRows
-	// daysAtOnce keeps the full run short, since a case mostly waits.
-	daysAtOnce = 12
+	// daysAtOnce keeps the full run short, since a case mostly waits. Twelve starve two cores.
+	daysAtOnce = 6
 	// inRowsVariable, if 1, measures claims in rows instead. Their guide says where they miss the
 	// bound.
 	inRowsVariable = "COST_IN_ROWS"

@@ -38,8 +38,6 @@ type session struct {
 	nextComparison timer
 	// ctidPause suspends settle_sent.sql after it has missed rows.
 	ctidPause timer
-	// beganAmongDeadRows is set before the session is shared; see prepareForDeadRows.
-	beganAmongDeadRows bool
 	// firstStarted is the database's time at the start of the relay's first session.
 	firstStarted time.Time
 }

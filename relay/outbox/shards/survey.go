@@ -57,7 +57,6 @@ func (s *Store) prepareForDeadRows(ctx context.Context, session *session) {
 	if err != nil || state.DeadRows < manyDeadRows || state.SequencePosition == nil {
 		return
 	}
-	session.beganAmongDeadRows = true
 	if state.Updates > 0 { // Without an update, no row was ever delayed.
 		s.deadDelayedRows.noteFound()
 	}
@@ -81,23 +80,25 @@ func (s *Store) awaitWatermark(ctx context.Context, session *session) error {
 	return nil
 }
 
-// firstClaimWait is how long after the start of a relay a survey waits for the first claims.
-const firstClaimWait = 5 * time.Second
+// firstClaimWait is how long after the start of a relay a survey may wait for the first claims. The
+// audit's first probe has to end within its timeout all the same.
+const firstClaimWait = 12 * time.Second
 
 // isStarting says whether claims are about to step over the rows that a survey would.
 func (s *session) isStarting() bool {
 	view := s.cursor.View()
-	if view.IsFresh() || !s.beganAmongDeadRows {
-		return view.IsFresh()
-	}
 	isUnscanned := func(shard int64) bool { return view.Position(shard) == cursor.Start }
-	return s.owner.LacksShardsFor() > 0 || slices.ContainsFunc(owner.Owned(s.owner.Shards()), isUnscanned)
+	return view.IsFresh() || s.owner.LacksShardsFor() > 0 || slices.ContainsFunc(owner.Owned(s.owner.Shards()), isUnscanned)
 }
 
-// awaitFirstClaims keeps a starting relay from stepping over the same dead rows twice.
+// awaitFirstClaims keeps a starting relay from stepping over many dead rows twice.
 func (s *Store) awaitFirstClaims(ctx context.Context) *session {
-	for !s.startingUntil.hasExpired() && s.watchingSession().isStarting() && ctx.Err() == nil {
-		_ = job.Sleep(ctx, 20*time.Millisecond) // The loop notices the end of ctx.
+	mustWait := func() bool { return !s.startingUntil.hasExpired() && s.watchingSession().isStarting() }
+	if mustWait() {
+		state, _, err := s.readSurveyState(ctx, s.withoutShards, beginning)
+		for err == nil && state.DeadRows >= manyDeadRows && mustWait() {
+			err = job.Sleep(ctx, 20*time.Millisecond)
+		}
 	}
 	return s.watchingSession()
 }

@@ -35,7 +35,7 @@ type Writer struct {
 	XID uint32
 }
 
-// identity leaves the name out where it can, because PREPARE TRANSACTION changes it.
+// identity is how a long writer is followed: by its XID if it has one, which is cheaper.
 func (w Writer) identity() Writer {
 	if w.XID != 0 {
 		return Writer{XID: w.XID}
@@ -126,30 +126,30 @@ func (v *View) HasLongWriterWithoutXID() bool {
 }
 
 // RewindForEndedWriters takes what was read after a scan's snapshot: those of LongWriters that were
-// open, and the list of writers if planned needs it. If a long writer has ended, the scan may have
-// started above its rows, and must be discarded.
-func (c *Cursor) RewindForEndedWriters(planned *View, openXIDs []uint32, listed []Writer) (hasEnded bool) {
+// open, and the list of writers if planned needs it. If a long writer may have ended, the scan may
+// have started above its rows, and must be discarded.
+func (c *Cursor) RewindForEndedWriters(planned *View, openXIDs []uint32, listed []Writer) (mustDiscard bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	w := &c.state.watermark
+	longWriters := c.state.watermark.longWriters
 	for writer := range planned.watermark.longWriters {
-		named := slices.IndexFunc(listed, func(l Writer) bool { return writer.XID == 0 && l.Name == writer.Name })
-		isOpen := named >= 0 || slices.Contains(openXIDs, writer.XID)
-		hasEnded = hasEnded || !isOpen
-		below, isLong := w.longWriters[writer]
-		switch {
-		case !isLong: // Another scan has dealt with it.
-		case !isOpen:
-			delete(w.longWriters, writer)
+		if slices.Contains(openXIDs, writer.XID) || slices.Contains(listed, writer) {
+			continue
+		}
+		mustDiscard = true
+		below, isLong := longWriters[writer]
+		if !isLong { // Another scan has dealt with it.
+			continue
+		}
+		delete(longWriters, writer)
+		// A transaction that has begun to write keeps its name, also when it is prepared. From here on,
+		// snapshots show its end.
+		writing := slices.IndexFunc(listed, func(l Writer) bool { return l.Name == writer.Name && l.XID != 0 })
+		if writing >= 0 {
+			longWriters[listed[writing].identity()] = below
+		} else {
 			c.state.rewindAll(below)
-			// It may only have lost its name by being prepared, so the watermark has to pass it anew.
-			if writer.XID == 0 && slices.ContainsFunc(listed, func(l Writer) bool { return l.Prepared }) {
-				w.lower(below)
-			}
-		case named >= 0 && listed[named].XID != 0: // From here on, snapshots show its end.
-			delete(w.longWriters, writer)
-			w.longWriters[listed[named].identity()] = below
 		}
 	}
-	return hasEnded
+	return mustDiscard
 }
