@@ -83,8 +83,10 @@ func TestWatermarkPassesALongTransactionThatHasWrittenNothing(t *testing.T) {
 			t.Parallel()
 			q := newMeasuredQueue(t)
 			r := q.idleRelay()
-			q.Insert("b1") // Only the first nextval assigns a transaction id.
-			long := q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT nextval('outbox_id_seq')")
+			q.Insert("b1")
+			// A nextval of its own would assign a transaction id after each checkpoint.
+			long := q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT pg_sequence_last_value('outbox_id_seq')")
+			q.Exec("SELECT nextval('outbox_id_seq')")
 			require.False(t, database.Query[bool](t, long, "SELECT pg_current_xact_id_if_assigned() IS NOT NULL"))
 			q.Insert(series("c", 1, 300))
 			r.Request.Rows = 1000
