@@ -219,7 +219,7 @@ var shardMutations = []mutation{
 	{
 		"a shard that times out and goes first again",
 		overlay.Change{File: shards + "/claim.go", Old: `c.cursor.TimedOut(scan.shard)`, New: `c.cursor.TimedOut(scan.shard); c.planner.keepTurn(&claim.plan, claim.scans)`},
-		test{shards, "TestShardThatTimesOutGoesBehindAllOthers"},
+		test{shards, "TestClaimsAfterTimeoutsSkipNoRow"},
 	},
 	{
 		"a shard that stays suspected while new events arrive",
