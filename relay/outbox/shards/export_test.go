@@ -43,6 +43,14 @@ const (
 // KnowsDeadDelayedRows says whether scans of delayed and FAILED rows keep positions.
 func (s *Store) KnowsDeadDelayedRows() bool { return s.deadDelayedRows.exist() }
 
+// AreWritersDue says whether the lag of the watermark is worth a read of pg_locks that takes 1 ms.
+func (s *Store) AreWritersDue(lag uint64) bool {
+	cost := &s.session.Load().lagCost
+	cost.read(time.Millisecond)
+	cost.scanned(lag, false)
+	return cost.exceedsRead()
+}
+
 // AllowCompleteListing ends the pause after the last one, which depends on the speed of the machine.
 func (s *Store) AllowCompleteListing() { s.watchingSession().survey.nextComplete.reset(0) }
 

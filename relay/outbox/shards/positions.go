@@ -45,11 +45,20 @@ func (tx *transaction) queueWriters(planned *cursor.View, listed *[]cursor.Write
 
 // lagCost decides when pg_locks is worth a read, which takes 60 ms beside 50,000 locks of other sessions: once the lag of the
 // watermark has cost the claims as much.
-type lagCost struct{ wasted, lastRead atomic.Int64 }
+type lagCost struct {
+	wasted, lastRead atomic.Int64
+	// hasOldSnapshot is from the last survey.
+	hasOldSnapshot atomic.Bool
+}
+
+// oldSnapshotAge is a number of transactions that ordinary statements do not outlast.
+const oldSnapshotAge = 300
 
 // Estimates of the database's time.
 const (
 	deadRowCost = 30 * time.Nanosecond
+	// keptRowFactor applies under an old snapshot, where a scan fetches a page for each dead row every time.
+	keptRowFactor = 20
 	// idleScanCost is what isStillEmpty saves, which needs a watermark without lag.
 	idleScanCost = 200 * time.Microsecond
 	minReadCost  = time.Millisecond
@@ -68,7 +77,11 @@ func (l *lagCost) scanned(lag uint64, isIdle bool) {
 	if lag > 0 && isIdle {
 		l.wasted.Add(int64(idleScanCost))
 	}
-	l.wasted.Add(int64(costOfLag(lag)))
+	cost := costOfLag(lag)
+	if l.hasOldSnapshot.Load() {
+		cost *= keptRowFactor
+	}
+	l.wasted.Add(int64(cost))
 }
 
 func (l *lagCost) read(took time.Duration) {

@@ -35,6 +35,7 @@ type surveyState struct {
 	SequencePosition            *int64
 	OpenWriters                 []uint32
 	DeadRows, Updates, Replayed int64
+	SnapshotAge                 int64
 }
 
 // watchingSession is the live session, or one without a connection and shards. A relay has none of
@@ -137,6 +138,7 @@ func (s *Store) followWriters(ctx context.Context, session *session) (surveyStat
 	if err != nil {
 		return state, err
 	}
+	session.lagCost.hasOldSnapshot.Store(state.SnapshotAge > oldSnapshotAge)
 	if session.cursor.RewindForEndedWriters(before, state.OpenWriters, writers) {
 		s.signal()
 	}

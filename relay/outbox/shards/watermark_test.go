@@ -193,6 +193,18 @@ func TestShardThatTimesOutGoesBehindAllOthers(t *testing.T) {
 	require.Contains(t, r.Publish(r.Claim()), "b1")
 }
 
+func TestWritersAreReadSoonerUnderAnOldSnapshot(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	require.False(t, r.store.AreWritersDue(2000))
+	q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT")
+	for range 400 {
+		q.Exec("SELECT pg_current_xact_id()")
+	}
+	r.Backlog()
+	require.True(t, r.store.AreWritersDue(2000))
+}
+
 func TestWritersAreReadOnlyForManyDeadRows(t *testing.T) {
 	require.Greater(t, shards.ClaimsUntilWritersAreRead(time.Millisecond, 5), uint64(100))
 	require.Greater(t, shards.ClaimsUntilWritersAreRead(60*time.Millisecond, 5), uint64(500))
