@@ -51,3 +51,12 @@ func budgetOf(preset settings.Preset, delivery settings.Delivery) budget {
 // for two thirds of the drain. A relay that drains 16,000 events a second by shard does that much between two runs.
 // The share is at most 0.12, and less if one run has spared the next some dead rows.
 const backgroundShare = 0.14
+
+// The bounds of bad days.
+const (
+	// maxGrowth limits the buffers per event and per idle second at ten times the dead rows.
+	maxGrowth = 2.0
+	// maxPassesPerRelay limits what a start, a takeover and the end of a transaction cost, in scans
+	// of all dead rows. One scan is allowed, and the margin is too small for a second.
+	maxPassesPerRelay = 1.5
+)

@@ -20,15 +20,6 @@ import (
 // one round of their statements after it, as a share of what their claims and settles read.
 const fleetBackgroundShare = 0.2
 
-// The bounds of bad days.
-const (
-	// maxGrowth limits the buffers per event and per idle second at ten times the dead rows.
-	maxGrowth = 2.0
-	// maxPassesPerRelay limits what a start, a takeover and the end of a transaction cost, in scans
-	// of all dead rows. One scan is allowed, and the margin is too small for a second.
-	maxPassesPerRelay = 1.5
-)
-
 // A relay does not see the positions of the other, so its background statements could step over all
 // that the other has deleted.
 // The share rises on a busy machine, where a drain meets more samples, so `make test` leaves this out.
