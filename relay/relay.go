@@ -94,7 +94,8 @@ func Open(s settings.Settings, options Options) (*Relay, error) {
 	database := databaseConfig(s, options.Name)
 	database.HasOwnershipSession = true
 	var err error
-	if r.db, err = postgres.Open(database); err != nil {
+	r.db, err = postgres.Open(database)
+	if err != nil {
 		return nil, fmt.Errorf("open database: %w", err)
 	}
 	if err := r.openStore(); err != nil {
