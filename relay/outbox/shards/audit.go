@@ -33,10 +33,11 @@ type shardHeads struct {
 }
 
 func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
-	session := p.store.awaitFirstClaims(ctx)
-	if err := p.updatePositions(ctx, session); err != nil {
+	err := p.store.watch(p.store.awaitFirstClaims(ctx), func(session *session) error { return p.updatePositions(ctx, session) })
+	if err != nil {
 		return event.QueueSnapshot{}, p.store.HandleError("probe the table", err)
 	}
+	session := p.store.watchingSession()
 	var found []shardHeads
 	snapshot, err := p.prober.Look(ctx, func(tx *pgx.Batch, stmts *sqlstore.Statements, _ bool) {
 		args, stmt := tableArgs(session.viewAndSkip()), stmts.Get("audit_heads")

@@ -14,7 +14,18 @@ import (
 // Backlog measures all shards; backlog.sql has the limits. Events in flight count as eligible, because the table does not
 // show them.
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
-	session := s.awaitFirstClaims(ctx)
+	var found event.Backlog
+	err := s.watch(s.awaitFirstClaims(ctx), func(session *session) (err error) {
+		found, err = s.measureBacklog(ctx, session)
+		return err
+	})
+	if err != nil {
+		return event.Backlog{}, s.HandleError("measure the backlog", err)
+	}
+	return found, nil
+}
+
+func (s *Store) measureBacklog(ctx context.Context, session *session) (event.Backlog, error) {
 	found, metDeadRows, err := s.sample(ctx, session)
 	// A scan marks the dead entries that no snapshot needs, so only a second one shows whether they stay.
 	if err == nil && metDeadRows {
@@ -24,10 +35,7 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 		s.deadDelayedRows.noteFound()
 		err = s.survey(ctx, session)
 	}
-	if err != nil {
-		return event.Backlog{}, s.HandleError("measure the backlog", err)
-	}
-	return found, nil
+	return found, err
 }
 
 // sample also says whether it has met dead rows among the delayed and FAILED ones that were not known.

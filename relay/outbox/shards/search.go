@@ -40,7 +40,11 @@ func (r searchResult) isCostly() bool { return r.Work > searchRange/rangeGrowth/
 // with a number that an earlier transaction has drawn. It searches the recent numbers, and sweeps a
 // part of the older ones.
 func (s *Store) FindLowRows(ctx context.Context) error {
-	session := s.watchingSession()
+	err := s.watch(s.watchingSession(), func(session *session) error { return s.findLowRows(ctx, session) })
+	return s.HandleError("find rows below the scan positions", err)
+}
+
+func (s *Store) findLowRows(ctx context.Context, session *session) error {
 	session.sweep.mu.Lock()
 	defer session.sweep.mu.Unlock()
 	s.lowRowSearches.Add(1)
@@ -57,7 +61,7 @@ func (s *Store) FindLowRows(ctx context.Context) error {
 	if err == nil {
 		err = s.sweepOldNumbers(ctx, session, recent)
 	}
-	return s.HandleError("find rows below the scan positions", err)
+	return err
 }
 
 func lookBack(from int64) int64 { return max(from, cursor.Start+lookback) - lookback }

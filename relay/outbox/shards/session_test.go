@@ -1,6 +1,7 @@
 package shards_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
 
@@ -49,6 +51,23 @@ func TestClaimWithAnEndedSessionFailsAndReconnects(t *testing.T) {
 	_, err := r.store.Claim(t.Context(), r.Request)
 	require.ErrorContains(t, err, "has ended")
 	require.Equal(t, "a1", r.Drain())
+}
+
+func TestWatchersGoOnWhenTheyNoticeThatTheSessionHasEnded(t *testing.T) {
+	for name, watch := range map[string]func(context.Context, *shards.Store) error{
+		"search": func(ctx context.Context, s *shards.Store) error { return s.FindLowRows(ctx) },
+		"sample": func(ctx context.Context, s *shards.Store) error { _, err := s.Backlog(ctx); return err },
+		"audit":  func(ctx context.Context, s *shards.Store) error { _, err := s.NewProbe()(ctx); return err },
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := newQueue(t)
+			r := q.idleRelay()
+			q.Insert("a1")
+			require.Equal(t, "a1", r.Drain())
+			q.TerminateLockHolders(t)
+			require.NoError(t, watch(t.Context(), r.store))
+		})
+	}
 }
 
 func TestLostTableOwnershipAllowsOnlySettles(t *testing.T) {

@@ -2,6 +2,7 @@ package shards
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -45,6 +46,16 @@ func (s *Store) watchingSession() *session {
 		return live
 	}
 	return s.withoutShards
+}
+
+// watch runs work that only reads the table. It needs no shards, so it does not fail if it is the
+// first to notice that the session has ended.
+func (s *Store) watch(session *session, work func(*session) error) error {
+	err := work(session)
+	if errors.Is(err, errSessionEnded) {
+		return work(s.withoutShards)
+	}
+	return err
 }
 
 // manyDeadRows are more than the default DDL lets gather before autovacuum runs.
