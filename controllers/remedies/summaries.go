@@ -59,6 +59,9 @@ func topicList(topics []report.RefusingTopic) string {
 	for _, t := range topics {
 		causes = append(causes, fmt.Sprintf("topic %q %s", t.Name, cmp.Or(topicCauses[t.Code], "refuses records")))
 	}
+	if i := slices.IndexFunc(topics, func(t report.RefusingTopic) bool { return t.RefusesTimestamps }); i >= 0 {
+		causes[i] += " (" + problem.RefusedTimestamp + ")"
+	}
 	return strings.Join(causes, ", ")
 }
 

@@ -22,6 +22,21 @@ var brokerMutations = []mutation{
 		test{publish, "TestDamagedResponseIsRetriedWithTheSameNumbers"},
 	},
 	{
+		"an unknown error code that is taken as not appended",
+		overlay.Change{
+			File: publish + "/wire/classify.go", Old: `if v, ok := errorCodes[code]; ok {`,
+			New: `if v, ok := errorCodes[code]; !ok { return errorCodes[sarama.ErrNotEnoughReplicas] } else {`,
+		},
+		test{publish, "TestEveryErrorOfAProduceResponse"},
+	},
+	{
+		"too few replicas after the append that are taken as not appended",
+		overlay.Change{
+			File: publish + "/wire/classify.go", Old: `AfterAppend: {Class: ClassMaybeAppended`, New: `AfterAppend: {Class: ClassBroker`,
+		},
+		test{publish, "TestEveryErrorOfAProduceResponse"},
+	},
+	{
 		"a producer id that goes into a cluster without a common topic",
 		overlay.Change{File: publish + "/producer_id.go", Old: `return isSame`, New: `return true`},
 		test{publish, "TestIdleProducerIDStaysInItsCluster"},

@@ -118,7 +118,7 @@ func reportedTopics(all []pipeline.RefusingTopic) (topics []report.RefusingTopic
 		if bytesLeft -= len(t.Topic); bytesLeft < 0 || len(topics) == report.MaxRefusingTopics {
 			break
 		}
-		topics = append(topics, report.RefusingTopic{Name: t.Topic, Code: t.Code})
+		topics = append(topics, report.RefusingTopic{Name: t.Topic, Code: t.Code, RefusesTimestamps: t.Cause == problem.RefusedTimestamp})
 	}
 	return topics
 }

@@ -315,9 +315,10 @@ var (
 	})
 	BrokerFailed = define("BrokerFailed", Row{
 		Dependency: Broker, Recovery: Outage,
-		Message: "{brokers} rejects requests: see the logs of the relays and of the broker",
-		Meaning: "The broker rejects requests for every topic in use.",
-		Action:  "Check the logs of relays and broker for too few in-sync replicas, a full disk or a missing leader.",
+		Message:  "{brokers} rejects requests: see the logs of the relays and of the broker",
+		Variants: []Variant{{DetailClock, "{brokers} rejects records for {topic}: " + RefusedTimestamp}},
+		Meaning:  "The broker rejects requests for every topic in use.",
+		Action:   "Check the logs of relays and broker for too few in-sync replicas, a full disk or a missing leader.",
 	})
 )
 

@@ -35,7 +35,13 @@ const (
 	DetailDelete = "delete"
 	// DetailConstraint: a CHECK or a rule refuses a write.
 	DetailConstraint = "constraint"
+	// DetailClock: the broker refuses the timestamps of records.
+	DetailClock = "clock"
 )
+
+// RefusedTimestamp explains DetailClock in logs, rows and conditions.
+const RefusedTimestamp = "the timestamps of records come from the relay's clock, and are too far from the broker's: " +
+	"correct the clock that is wrong, or raise the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms"
 
 // HeaderDetail names the file of an HTTP header by the header's position in its list.
 func HeaderDetail(index int) string { return fmt.Sprint("header_", index) }

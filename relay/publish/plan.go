@@ -69,8 +69,8 @@ func (d *delivery) enqueue(to wire.TopicPartition, limit int, events []int, inhe
 func (d *delivery) rejectOversize() {
 	for i := range d.records {
 		if record := &d.records[i]; d.isUnsent(i) && record.size() > d.config.maxRequestBytes {
-			reason := fmt.Sprintf("the record exceeds the broker's request limit of %d bytes", d.config.maxRequestBytes)
-			d.outcomes[i] = event.Outcome{Kind: event.PermanentError, Reason: reason + largeHeaderHint(record)}
+			reason := fmt.Sprintf("the record exceeds the broker's request limit of %d bytes before compression", d.config.maxRequestBytes)
+			d.outcomes[i] = event.Outcome{Kind: event.PermanentError, Reason: reason + d.sizeDetail(record, 0)}
 		}
 	}
 }

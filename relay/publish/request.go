@@ -3,7 +3,6 @@ package publish
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -195,6 +194,12 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 		if !c.mayBeAppended {
 			d.setUnknown(c)
 		}
+	case c.mayBeAppended && v.NewProducerID && c.producer != s.producer:
+		// The session has replaced the id, and the broker still refuses it. Without a journal, the
+		// rows would wait for their lease and then be published again anyway.
+		d.doubt(c, causeRefused)
+		q.chunks[0] = d.rechunk(c.events)
+		return nil
 	case c.mayBeAppended: // The batch must not change, or the broker could not deduplicate it.
 	case errors.Is(result.err, sarama.ErrUnsupportedForMessageFormat) && c.batch.Codec != sarama.CompressionNone:
 		s.uncompressed, d.codec = true, sarama.CompressionNone
@@ -250,7 +255,7 @@ func (d *delivery) isolate(q *queue, result chunkResult, refusal event.Outcome) 
 	var others []int
 	for i, at := range c.events {
 		if named[i] {
-			d.outcomes[at] = event.Outcome{Kind: refusal.Kind, Reason: refusal.Reason + recordDetail(result.err, i, &d.records[at])}
+			d.outcomes[at] = event.Outcome{Kind: refusal.Kind, Reason: refusal.Reason + d.recordDetail(result, i, &d.records[at])}
 		} else {
 			others = append(others, at)
 		}
@@ -292,27 +297,20 @@ func namedRecords(b *sarama.ProduceResponseBlock, count int) map[int]bool {
 }
 
 // recordDetail returns a suffix for the reason of the refused record at index.
-func recordDetail(err error, index int, r *record) string {
+func (d *delivery) recordDetail(result chunkResult, index int, r *record) string {
+	err := result.err
 	var detail string
 	if message := wire.RecordMessage(err, index); message != "" {
 		detail = ": " + message
 	}
 	switch {
-	case errors.Is(err, sarama.ErrMessageSizeTooLarge), errors.Is(err, sarama.ErrMessageSetSizeTooLarge):
-		return largeHeaderHint(r) + detail
+	case errors.Is(err, sarama.ErrMessageSizeTooLarge):
+		return d.sizeDetail(r, result.queue.knownLimit()) + detail
+	case errors.Is(err, sarama.ErrMessageSetSizeTooLarge), errors.As(err, new(sarama.PacketEncodingError)):
+		return d.sizeDetail(r, 0) + detail
 	case detail == "" && errors.Is(err, sarama.ErrInvalidRecord) && r.key == nil:
 		return ": it has no key, which a compacted topic requires"
 	default:
 		return detail
 	}
-}
-
-// largeHeaderHint names the row's header that makes up most of a record, if there is one.
-func largeHeaderHint(r *record) string {
-	for _, h := range r.rowHeaders {
-		if size := len(h.Key) + len(h.Value); size > r.size()/2 {
-			return fmt.Sprintf(" (header %.64q has %d bytes)", h.Key, size)
-		}
-	}
-	return ""
 }

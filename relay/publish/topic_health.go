@@ -109,12 +109,12 @@ func (d *delivery) resolveTopicFailures(s *session) {
 }
 
 // eventTopicOutcome is always a RetriableError: the topic may yet be created or fixed.
-func eventTopicOutcome(err error) event.Outcome {
+func eventTopicOutcome(topic string, err error) event.Outcome {
 	switch wire.Classify(err).Code {
 	case problem.TopicMissing:
 		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic does not exist"}
 	case problem.TopicForbidden:
-		return event.Outcome{Kind: event.RetriableError, Reason: "the broker does not let the relay write to the event's own topic"}
+		return event.Outcome{Kind: event.RetriableError, Reason: fmt.Sprintf("the broker does not let the relay write to the event's own topic %q: grant Write and Describe on it", topic)}
 	default:
 		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic cannot be written to now: " + wire.BrokerReason(err)}
 	}
@@ -239,11 +239,11 @@ func (h *topicHealth) isolate(to wire.TopicPartition, err error) (event.Outcome,
 	f := h.record(to, err)
 	switch {
 	case h.rowsAreAtFault(to.Topic, err):
-		f.isIsolated, f.outcome, f.cachedUntil = true, eventTopicOutcome(err), f.last.Add(missingFor)
+		f.isIsolated, f.outcome, f.cachedUntil = true, eventTopicOutcome(to.Topic, err), f.last.Add(missingFor)
 	case h.hasWorkingTopicBeside(to.Topic):
 		f.isIsolated, f.cachedUntil = true, f.last.Add(minRetryAfter)
 		f.outcome = event.Outcome{
-			Kind: event.RetriableError, Reason: "the event's topic cannot be written to now: " + wire.BrokerReason(err),
+			Kind: event.RetriableError, Reason: fmt.Sprintf("the event's topic %q cannot be written to now: %s", to.Topic, wire.BrokerReason(err)),
 			RetryAfter: min(max(f.last.Sub(f.first)/4, minRetryAfter), maxRetryAfter),
 		}
 	default:

@@ -172,6 +172,8 @@ type RefusingTopic struct {
 	Name string `json:"name"`
 	// Code is TopicMissing, TopicForbidden, Unreachable or BrokerFailed.
 	Code problem.Code `json:"code"`
+	// RefusesTimestamps is the problem.DetailClock of a topic.
+	RefusesTimestamps bool `json:"refusesTimestamps,omitempty"`
 }
 
 // IsWrong tells a mistake in the rows that name the topic from an outage, or a mistake in the fleet's settings.

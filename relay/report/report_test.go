@@ -37,7 +37,7 @@ func TestTheLargestReportFits(t *testing.T) {
 			AlreadyMine: big, PoisonFailed: big, Suspected: big, Batches: big, FullBatches: big, Hinted: big, Overloads: big,
 		},
 		Latencies: Latencies{ClaimMillis: slow, SendMillis: slow, SettleMillis: slow}, StallMillis: big,
-		ThrottledMillis: big, RefusingTopics: slices.Repeat([]RefusingTopic{{long[:MaxTopicBytes/MaxRefusingTopics], problem.TopicForbidden}}, MaxRefusingTopics),
+		ThrottledMillis: big, RefusingTopics: slices.Repeat([]RefusingTopic{{Name: long[:MaxTopicBytes/MaxRefusingTopics], Code: problem.TopicForbidden}}, MaxRefusingTopics),
 	})
 	require.NoError(t, err)
 	require.LessOrEqual(t, len(data), MaxBytes)

@@ -119,6 +119,6 @@ func testRejectedRecordFailsAlone(t *testing.T, preset settings.Preset) {
 	var reason string
 	require.NoError(t, f.owner.QueryRow(t.Context(),
 		"SELECT last_error FROM "+f.tables.WithStatus()+" AS o WHERE status = 'FAILED' AND event_id = $1 AND failed_at IS NOT NULL", large.ID.String()).Scan(&reason))
-	require.Equal(t, "the record is larger than the topic allows", reason)
+	require.Regexp(t, `^the record is larger than the topic allows \(it has \d{6} bytes uncompressed, the limit is 20000, and kafka.compression is \w+\)$`, reason)
 	require.EqualValues(t, 1, r.report().Rates.Failed)
 }

@@ -36,7 +36,10 @@ type Classification struct {
 	Class Class
 	// Code is that of the problem which the relay reports.
 	Code problem.Code
-	// Kind and Reason are the bad record's outcome in ClassEvent.
+	// Detail lets the operator choose a more exact message for Code.
+	Detail string
+	// Kind and Reason are the bad record's outcome in ClassEvent. In the other classes, a Reason
+	// replaces the words of sarama and of the broker.
 	Kind   event.OutcomeKind
 	Reason string
 	// NewProducerID is set if the broker no longer accepts the current producer id.
@@ -45,8 +48,19 @@ type Classification struct {
 	Retry bool
 }
 
-// errorCodes classifies Kafka's error codes. A code that can also follow an append must be ClassMaybeAppended: otherwise
-// its sequence numbers would be reused, and the broker would drop new records as duplicates.
+// sarama has no names for these codes.
+const (
+	errUnknownTopicID       sarama.KError = 100
+	errTransactionAbortable sarama.KError = 120
+)
+
+// errorCodes classifies Kafka's error codes, among them all that a produce response can carry. The
+// exception is DUPLICATE_SEQUENCE_NUMBER, which is a success.
+//
+// A code that can also follow an append must be ClassMaybeAppended: otherwise its sequence numbers
+// would be reused, and the broker would drop new records as duplicates. Kafka checks rights,
+// replicas, records and the producer's state before it appends. After that, only the write to the
+// log and the wait for the followers can fail. No code says anything about an earlier send.
 var errorCodes = map[sarama.KError]Classification{
 	// Caused by a record.
 	sarama.ErrMessageSizeTooLarge: {
@@ -85,6 +99,7 @@ var errorCodes = map[sarama.KError]Classification{
 	sarama.ErrOffsetsLoadInProgress:           {Class: ClassBroker, Code: problem.BrokerFailed},
 	sarama.ErrConsumerCoordinatorNotAvailable: {Class: ClassBroker, Code: problem.BrokerFailed},
 	sarama.ErrNotCoordinatorForConsumer:       {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrConcurrentTransactions:          {Class: ClassBroker, Code: problem.BrokerFailed},
 	// Hosted brokers report throttling and quotas this way.
 	sarama.ErrPolicyViolation: {Class: ClassBroker, Code: problem.BrokerFailed},
 
@@ -93,10 +108,27 @@ var errorCodes = map[sarama.KError]Classification{
 	sarama.ErrUnknownProducerID:        {Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true},
 	sarama.ErrInvalidProducerEpoch:     {Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true},
 	sarama.ErrProducerFenced:           {Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true},
+	// Azure Event Hubs gives this answer after a timeout or a restart, until the id is replaced.
+	sarama.ErrInvalidProducerIDMapping: {Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true},
+	// A relay opens no transaction, so the broker takes its id for that of another producer.
+	sarama.ErrInvalidTxnState: {Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true},
+	errTransactionAbortable: {
+		Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true,
+		Reason: "the broker takes the producer id for that of a transaction",
+	},
+
+	// The topic is missing, or the broker does not know it yet. These codes follow an append only
+	// if the topic was deleted meanwhile, and the records with it.
+	sarama.ErrUnknownTopicOrPartition: {Class: ClassConfig, Code: problem.TopicMissing, Retry: true},
+	errUnknownTopicID: {
+		Class: ClassConfig, Code: problem.TopicMissing, Retry: true, Reason: "the broker does not know the id of the topic",
+	},
 
 	// Not appended: the configuration needs a fix.
-	sarama.ErrUnknownTopicOrPartition:    {Class: ClassConfig, Code: problem.TopicMissing, Retry: true},
-	sarama.ErrTopicAuthorizationFailed:   {Class: ClassConfig, Code: problem.TopicForbidden},
+	sarama.ErrTopicAuthorizationFailed: {
+		Class: ClassConfig, Code: problem.TopicForbidden,
+		Reason: "the relay's login is not authorized for the topic: grant Write and Describe on it",
+	},
 	sarama.ErrClusterAuthorizationFailed: {Class: ClassConfig, Code: problem.TopicForbidden},
 	sarama.ErrSASLAuthenticationFailed:   {Class: ClassConfig, Code: problem.AuthenticationFailed},
 	sarama.ErrUnsupportedSASLMechanism:   {Class: ClassConfig, Code: problem.AuthenticationFailed},
@@ -106,10 +138,14 @@ var errorCodes = map[sarama.KError]Classification{
 	sarama.ErrUnsupportedCompressionType: {Class: ClassConfig, Code: problem.BrokerFailed},
 	sarama.ErrInvalidRequiredAcks:        {Class: ClassConfig, Code: problem.BrokerFailed},
 	sarama.ErrInvalidRequest:             {Class: ClassConfig, Code: problem.BrokerFailed},
+	// A relay has no transactional id, so no right on a topic would help.
+	sarama.ErrTransactionalIDAuthorizationFailed: {Class: ClassConfig, Code: problem.BrokerFailed},
 	// Only legal names are sent, so this is about the state of the topic, such as a migration.
 	sarama.ErrInvalidTopic: {Class: ClassConfig, Code: problem.BrokerFailed},
 	// Timestamps come from the relay's clock, so no single event is at fault.
-	sarama.ErrInvalidTimestamp: {Class: ClassConfig, Code: problem.BrokerFailed},
+	sarama.ErrInvalidTimestamp: {
+		Class: ClassConfig, Code: problem.BrokerFailed, Detail: problem.DetailClock, Reason: problem.RefusedTimestamp,
+	},
 }
 
 var (

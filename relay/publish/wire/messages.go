@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/IBM/sarama"
@@ -22,7 +23,45 @@ func ProblemOf(operation string, err error) *problem.Problem {
 	} else if isRefusedLogin(err) {
 		err = sarama.ErrSASLAuthenticationFailed // The broker's message could echo the credentials.
 	}
-	return problem.WithCode(cmp.Or(Classify(err).Code, problem.BrokerFailed), fmt.Errorf("%s: %w", operation, err))
+	v := Classify(err)
+	found := problem.WithCode(cmp.Or(v.Code, problem.BrokerFailed), fmt.Errorf("%s: %w", operation, err))
+	// The creation of a topic needs another right than publishing does.
+	if reason := ownReason(err); reason != "" && !errors.As(err, new(*sarama.TopicError)) {
+		found.Err = fmt.Errorf("%w; %s", found.Err, withClock(reason, err))
+	}
+	if v.Detail != "" {
+		found.Details = []string{v.Detail}
+	}
+	return found
+}
+
+// ownReason explains an error code whose usual text does not help a user. It is empty for others.
+func ownReason(err error) string {
+	if v := Classify(err); v.Class != ClassEvent {
+		return v.Reason
+	}
+	return ""
+}
+
+// withClock adds the relay's time to the reason of a refused timestamp.
+func withClock(reason string, err error) string {
+	if !errors.Is(err, sarama.ErrInvalidTimestamp) {
+		return reason
+	}
+	return fmt.Sprintf("%s (the relay's clock shows %s)", reason, time.Now().UTC().Format(time.RFC3339))
+}
+
+// producerIDError names the right that a refused producer id needs. Kafka issues ids to a login
+// that may write to any topic, and its error names neither a topic nor a right.
+func (c *Client) producerIDError(code sarama.KError) error {
+	switch {
+	case !errors.Is(code, sarama.ErrClusterAuthorizationFailed):
+		return code
+	case c.config.Topic == "":
+		return fmt.Errorf("%w; grant Write and Describe on the topics that rows name", code)
+	default:
+		return fmt.Errorf("%w; grant Write and Describe on topic %q", code, c.config.Topic)
+	}
 }
 
 // maxMessageLength bounds a broker's message in last_error, in characters.
@@ -63,8 +102,11 @@ func sanitize(message *string, l *login) string {
 	return strings.ToValidUTF8(strings.Join(words, " "), "?")
 }
 
-// BrokerReason is the broker's message, or the meaning of its error code.
+// BrokerReason is the relay's own explanation, the broker's message, or the meaning of the code.
 func BrokerReason(err error) string {
+	if reason := ownReason(err); reason != "" {
+		return withClock(reason, err)
+	}
 	if refused, ok := errors.AsType[*batchError](err); ok && refused.message != "" {
 		return refused.message
 	}
@@ -74,7 +116,7 @@ func BrokerReason(err error) string {
 // MeaningOf describes the failure of a topic without the broker's own message.
 func MeaningOf(err error) string {
 	if code, ok := errors.AsType[sarama.KError](err); ok {
-		return code.Error()
+		return cmp.Or(ownReason(err), code.Error())
 	}
 	return "the leader of a partition is unreachable"
 }

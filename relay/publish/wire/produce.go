@@ -26,7 +26,7 @@ func (c *Client) RequestProducerID(ctx context.Context, broker *sarama.Broker) (
 		return event.Producer{}, err
 	}
 	if !errors.Is(response.Err, sarama.ErrNoError) {
-		return event.Producer{}, response.Err
+		return event.Producer{}, c.producerIDError(response.Err)
 	}
 	return event.Producer{ID: response.ProducerID, Epoch: response.ProducerEpoch}, nil
 }

@@ -1,0 +1,43 @@
+package publish
+
+import (
+	"fmt"
+
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
+)
+
+// sizeDetail returns the suffix for the reason of a record that is too large. It leaves out a limit
+// of 0, and one that the record does not exceed: that limit was lowered since it was read.
+func (d *delivery) sizeDetail(r *record, limit int) string {
+	size := r.sizeAsBatch()
+	detail := fmt.Sprintf("it has %d bytes uncompressed", size)
+	if limit > 0 && limit < size {
+		detail += fmt.Sprintf(", the limit is %d,", limit)
+	}
+	return fmt.Sprintf(" (%s and kafka.compression is %s%s)", detail, d.config.Compression, largeHeaderHint(r))
+}
+
+// sizeAsBatch is what a broker compares with its limit, if the record is alone and uncompressed.
+func (r *record) sizeAsBatch() int {
+	const attributesAndDeltas = 3
+	body := attributesAndDeltas + nullableSize(r.key) + nullableSize(r.value) + r.headerBytes
+	return batchOverhead + varintSize(body) + body
+}
+
+// knownLimit returns 0 if the topic's limit may be an assumption.
+func (q *queue) knownLimit() int {
+	if q.limit == wire.DefaultMessageBytes {
+		return 0
+	}
+	return q.limit
+}
+
+// largeHeaderHint names the row's header that makes up most of a record, if there is one.
+func largeHeaderHint(r *record) string {
+	for _, h := range r.rowHeaders {
+		if size := len(h.Key) + len(h.Value); size > r.size()/2 {
+			return fmt.Sprintf("; header %.64q has %d bytes", h.Key, size)
+		}
+	}
+	return ""
+}
