@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"reflect"
 	"slices"
 	"time"
 
@@ -145,7 +146,7 @@ func (r *Relay) watchBrokerLimits(ctx context.Context) {
 }
 
 func (r *Relay) noticeLimits(last, state publish.ClusterSnapshot) {
-	if !slices.Equal(last.FailingTopics, state.FailingTopics) {
+	if !reflect.DeepEqual(last.FailingTopics, state.FailingTopics) {
 		var unavailable, wrong []pipeline.RefusingTopic
 		for _, refusal := range state.FailingTopics {
 			if (report.RefusingTopic{Name: refusal.Topic, Code: refusal.Code}).IsWrong(r.settings.Topic) {

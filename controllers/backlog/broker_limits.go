@@ -40,6 +40,7 @@ func (o Observation) refusingTopics(include func(report.RefusingTopic) bool) (to
 // topicName is Kafka's rule. These untrusted strings are copied into the status.
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
+// clampTopics joins the partitions of a topic, because each relay knows only those of its own keys.
 func clampTopics(topics []report.RefusingTopic) []report.RefusingTopic {
 	var known []report.RefusingTopic
 	for _, t := range topics {
@@ -50,6 +51,14 @@ func clampTopics(topics []report.RefusingTopic) []report.RefusingTopic {
 	slices.SortFunc(known, func(a, b report.RefusingTopic) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Code, b.Code))
 	})
-	known = slices.CompactFunc(known, func(a, b report.RefusingTopic) bool { return a.Name == b.Name })
-	return known[:min(len(known), report.MaxRefusingTopics)]
+	var merged []report.RefusingTopic
+	for _, t := range known {
+		if len(merged) == 0 || merged[len(merged)-1].Name != t.Name {
+			merged = append(merged, t)
+		}
+		last := &merged[len(merged)-1]
+		partitions := slices.Compact(slices.Sorted(slices.Values(slices.Concat(last.Partitions, t.Partitions))))
+		last.Partitions = partitions[:min(len(partitions), report.MaxRefusingPartitions)]
+	}
+	return merged[:min(len(merged), report.MaxRefusingTopics)]
 }

@@ -165,7 +165,7 @@ var Catalog = []Condition{
 			{ReasonReachable, "True", "The relays can publish.", ""},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
 			{ReasonTopicUnavailable, "True", "A warning: rows name a topic that is missing or forbidden. They are retried, and other topics flow.", topicAction},
-			{ReasonTopicUnavailable, "False", "The named topics take no records. One of them is `spec.topic` or has an outage, or no other topic flows.", topicAction},
+			{ReasonTopicUnavailable, "False", "The named topics or partitions take no records. One of them is `spec.topic` or has an outage, or no other topic flows.", topicAction},
 		}, reasonsOf(append(problem.Broker.Rows(), problem.Unknown))...),
 	},
 	{

@@ -41,9 +41,13 @@ var topicCauses = map[problem.Code]string{
 	problem.Unreachable:    "has a leader that relays cannot reach",
 }
 
-// RefusingTopics names topics that take no records while others do.
+// RefusingTopics names topics or partitions that take no records while others do.
 func RefusingTopics(topics []report.RefusingTopic) string {
-	return topicList(topics) + ": those events wait and other topics continue; the relays' logs name every such topic and the broker's error"
+	others := "topics"
+	if slices.ContainsFunc(topics, func(t report.RefusingTopic) bool { return len(t.Partitions) > 0 }) {
+		others = "partitions"
+	}
+	return topicList(topics) + ": those events wait and other " + others + " continue; the relays' logs name every such topic and the broker's error"
 }
 
 // WrongTopics names the missing or forbidden topics of rows.
@@ -57,12 +61,26 @@ func WrongTopics(topics []report.RefusingTopic, doOthersFlow bool) string {
 func topicList(topics []report.RefusingTopic) string {
 	var causes []string
 	for _, t := range topics {
-		causes = append(causes, fmt.Sprintf("topic %q %s", t.Name, cmp.Or(topicCauses[t.Code], "refuses records")))
+		causes = append(causes, fmt.Sprintf("topic %q %s%s", t.Name, cmp.Or(topicCauses[t.Code], "refuses records"), partitionList(t.Partitions)))
 	}
 	if i := slices.IndexFunc(topics, func(t report.RefusingTopic) bool { return t.RefusesTimestamps }); i >= 0 {
 		causes[i] += " (" + problem.RefusedTimestamp + ")"
 	}
 	return strings.Join(causes, ", ")
+}
+
+func partitionList(partitions []int32) string {
+	numbers := strings.ReplaceAll(strings.Trim(fmt.Sprint(partitions), "[]"), " ", ", ")
+	switch len(partitions) {
+	case 0:
+		return ""
+	case 1:
+		return " in partition " + numbers
+	case report.MaxRefusingPartitions:
+		return " in partitions " + numbers + " and perhaps more"
+	default:
+		return " in partitions " + numbers
+	}
 }
 
 // behindBreaker lists the dependencies whose problems can trip a circuit breaker. The session that owns the table also meets

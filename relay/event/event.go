@@ -168,6 +168,10 @@ type Outcome struct {
 	IsEarlier bool
 }
 
+// Postponed begins the Reason of an event that waits for its partition or topic. By that prefix in the
+// row, a sample of the backlog counts the event as eligible, as it would in any other outage.
+const Postponed = "postponed: "
+
 // Action says what a settle records of one event.
 type Action int
 

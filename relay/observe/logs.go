@@ -3,6 +3,7 @@ package observe
 
 import (
 	"log/slog"
+	"reflect"
 	"strings"
 	"sync"
 	"time"
@@ -163,7 +164,12 @@ func logBrokerLimits(log *slog.Logger) pipeline.Observer {
 func logRefusals(log *slog.Logger, limit *lineLimit, before map[string]pipeline.RefusingTopic, topics []pipeline.RefusingTopic) map[string]pipeline.RefusingTopic {
 	now := make(map[string]pipeline.RefusingTopic, len(topics))
 	for _, t := range topics {
-		if now[t.Topic] = t; before[t.Topic] != t && limit.allow() {
+		now[t.Topic] = t
+		switch {
+		case reflect.DeepEqual(before[t.Topic], t) || !limit.allow():
+		case t.Partitions != nil:
+			log.Warn("partitions refuse records, other partitions continue", "topic", t.Topic, "partitions", t.Partitions, "code", t.Code, "cause", t.Cause)
+		default:
 			log.Warn("topic refuses records, other topics continue", "topic", t.Topic, "code", t.Code, "cause", t.Cause)
 		}
 	}

@@ -118,7 +118,10 @@ func reportedTopics(all []pipeline.RefusingTopic) (topics []report.RefusingTopic
 		if bytesLeft -= len(t.Topic); bytesLeft < 0 || len(topics) == report.MaxRefusingTopics {
 			break
 		}
-		topics = append(topics, report.RefusingTopic{Name: t.Topic, Code: t.Code, RefusesTimestamps: t.Cause == problem.RefusedTimestamp})
+		topics = append(topics, report.RefusingTopic{
+			Name: t.Topic, Code: t.Code, RefusesTimestamps: t.Cause == problem.RefusedTimestamp,
+			Partitions: t.Partitions[:min(len(t.Partitions), report.MaxRefusingPartitions)],
+		})
 	}
 	return topics
 }

@@ -138,6 +138,8 @@ type RefusingTopic struct {
 	Topic string
 	Code  problem.Code
 	Cause string
+	// Partitions is nil unless other partitions of the topic work.
+	Partitions []int32
 }
 
 // Cause has the code OK if there is no problem.

@@ -17,6 +17,7 @@ import (
 // delivery is the state of one Publish call. It sends in rounds of at most one chunk per partition.
 type delivery struct {
 	config        Config
+	began         time.Time
 	codec         sarama.CompressionCodec
 	events        []event.Event
 	outcomes      []event.Outcome
@@ -54,7 +55,7 @@ type queue struct {
 }
 
 func newDelivery(c Config, events []event.Event) *delivery {
-	d := &delivery{config: c, events: events, outcomes: make([]event.Outcome, len(events)), requestBytes: c.batchBytesPerRequest()}
+	d := &delivery{config: c, began: time.Now(), events: events, outcomes: make([]event.Outcome, len(events)), requestBytes: c.batchBytesPerRequest()}
 	d.codec = codecs[c.Compression]
 	for i := range events {
 		d.outcomes[i].Kind = event.Unsent
@@ -98,7 +99,7 @@ func (d *delivery) run(ctx context.Context, s *session) {
 			d.giveUp(failure{q, q.err})
 		}
 	}
-	d.resolveTopicFailures(s)
+	d.resolveTopicFailures()
 }
 
 func (d *delivery) dropEmpty() {
@@ -125,6 +126,7 @@ func (d *delivery) round(ctx context.Context, s *session) []failure {
 		isTooLarge = isTooLarge || r.isTooLarge
 	}
 	for _, result := range results {
+		result.noteIfTurnedAway()
 		if err := d.applyResult(s, result); err != nil {
 			failed = append(failed, failure{result.queue, result.queue.causeOf(err)})
 		}
@@ -137,6 +139,14 @@ func (d *delivery) round(ctx context.Context, s *session) []failure {
 		d.shrinkRequests(ctx, s)
 	}
 	return failed
+}
+
+// noteIfTurnedAway precedes applyResult.
+func (r chunkResult) noteIfTurnedAway() {
+	if r.err != nil && wire.Classify(r.err).Class == wire.ClassMaybeAppended {
+		c := r.queue.chunks[0]
+		c.isTurnedAway = (c.isTurnedAway || !c.mayBeAppended) && wire.IsTurnedAway(r.block)
+	}
 }
 
 // causeOf prefers what the broker has answered to a retry that the deadline has cut short.
@@ -211,9 +221,13 @@ func (d *delivery) shouldRetry(f failure) bool {
 	return (v.Class != wire.ClassConfig || v.Retry) && v.Class != wire.ClassEvent && stalled < d.retryFor(q)
 }
 
-// giveUp empties a queue. Its unsent events stay Unsent, unless the failure is that of their topic alone.
+// giveUp empties a queue. Its unsent events stay Unsent, unless the failure is that of their
+// partition or topic alone.
 func (d *delivery) giveUp(f failure) {
 	unknown, unsent := d.drain(f.queue)
+	if unknown != nil {
+		unknown.lacksReplicas = wire.LacksReplicas(f.err)
+	}
 	switch {
 	case errors.Is(f.err, wire.ErrThrottled): // The broker works, and the next batch waits for it.
 	case d.mayIsolate(f.queue.target.Topic, f.err):
@@ -235,12 +249,12 @@ func (d *delivery) drainAll() {
 	}
 }
 
-// drain empties a queue and returns the events that may have been appended, and the others.
-func (d *delivery) drain(q *queue) (unknown, unsent []int) {
+// drain empties a queue and returns the chunk that may have been appended, and the other events.
+func (d *delivery) drain(q *queue) (unknown *chunk, unsent []int) {
 	for i, c := range q.chunks {
 		if i == 0 && c.mayBeAppended {
 			d.setOutcome(c.events, event.Outcome{Kind: event.Unknown})
-			unknown, d.discardSession = c.events, true
+			unknown, d.discardSession = c, true
 		} else {
 			unsent = append(unsent, c.events...)
 		}

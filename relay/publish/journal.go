@@ -134,7 +134,8 @@ func (d *delivery) endJournal(s *session) {
 	}
 	d.dropOutdated(s, s.cluster.ClusterIDs, nil) // An entry names one cluster, and the last producer id may be from another.
 	p := d.progress(s, nil)
-	p.IsUnanswered = len(p.Parts) > 0 && (d.problem == nil || wire.Classify(d.problem.Err).Class == wire.ClassMaybeAppended && !wire.LacksReplicas(d.problem))
+	mayBeCause := slices.ContainsFunc(d.unknownChunks(), func(c *chunk) bool { return !c.lacksReplicas })
+	p.IsUnanswered = mayBeCause && (d.problem == nil || wire.Classify(d.problem.Err).Class == wire.ClassMaybeAppended && !wire.LacksReplicas(d.problem))
 	d.journal.End(p)
 	if d.journal.Repeat() == nil {
 		return

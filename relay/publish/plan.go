@@ -25,6 +25,7 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 	d.rejectOversize()
 	topics := d.topics(ctx, s)
 	indexes := map[wire.TopicPartition][]int{}
+	forKeyless := map[string][]int32{}
 	var order []wire.TopicPartition
 	for i := range d.events {
 		name := d.topicOf(i)
@@ -32,7 +33,10 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 		if t == nil || !d.isUnsent(i) {
 			continue
 		}
-		partition, err := p.choose(d.events[i].Key, d.records[i].size(), t)
+		if d.events[i].Key == nil && forKeyless[name] == nil {
+			forKeyless[name] = d.config.Cluster.topics.forKeyless(name, t)
+		}
+		partition, err := p.choose(d.events[i].Key, d.records[i].size(), t.Partitions, forKeyless[name])
 		if err != nil {
 			d.recordProblem("choose a partition", err)
 			continue
@@ -124,7 +128,7 @@ func (d *delivery) unsentByTopic() map[string][]int {
 const stickyBytes = 64 << 10
 
 // partitioner matches the Java producer: murmur2 over all partitions for keys, and sticky round robin over
-// writable partitions for keyless events. Its state spans batches, so small batches are spread too.
+// working partitions for keyless events. Its state spans batches, so small batches are spread too.
 type partitioner struct {
 	murmur2 sarama.Partitioner
 	// message points to key, because a slice in an interface would take an allocation for each event.
@@ -138,25 +142,21 @@ func newPartitioner() *partitioner {
 	return &partitioner{murmur2: sarama.NewMurmur2Partitioner("")}
 }
 
-func (p *partitioner) choose(key []byte, size int, t *wire.Topic) (int32, error) {
+func (p *partitioner) choose(key []byte, size int, all, working []int32) (int32, error) {
 	if key == nil {
-		return p.spread(size, t), nil
+		return p.spread(size, working), nil
 	}
 	p.key, p.message.Key = key, &p.key
-	at, err := p.murmur2.Partition(&p.message, int32(len(t.Partitions))) //nolint:gosec // Partition counts are int32 in Kafka.
+	at, err := p.murmur2.Partition(&p.message, int32(len(all))) //nolint:gosec // Partition counts are int32 in Kafka.
 	if err != nil {
 		return 0, err
 	}
-	return t.Partitions[at], nil
+	return all[at], nil
 }
 
-func (p *partitioner) spread(size int, t *wire.Topic) int32 {
+func (p *partitioner) spread(size int, choice []int32) int32 {
 	if p.runBytes += size; p.runBytes > stickyBytes {
 		p.nextRun(size)
-	}
-	choice := t.Writable
-	if len(choice) == 0 {
-		choice = t.Partitions
 	}
 	return choice[p.index%len(choice)]
 }
@@ -191,6 +191,11 @@ type chunk struct {
 	// mayBeAppended is set by an attempt with an unknown outcome. Retries then keep the producer id and sequence
 	// number, so that the broker can deduplicate them.
 	mayBeAppended bool
+	// isTurnedAway is set if each of those attempts was answered as by wire.IsTurnedAway. It spares the
+	// entry of a partition that stays out, and never allows the numbers to be used again.
+	isTurnedAway bool
+	// lacksReplicas is set if the last attempt has failed for that reason, which no record can cause.
+	lacksReplicas bool
 }
 
 func (c *chunk) number(target wire.TopicPartition, in cluster, p event.Producer, firstSequence int32) {

@@ -199,6 +199,5 @@ func (d *delivery) isWithdrawn(topic string, err error) bool {
 	if err == nil || !wire.IsTopicError(err) {
 		return false
 	}
-	delaysOthers, _ := d.config.Cluster.topics.standing(topic)
-	return delaysOthers || d.config.Cluster.topics.rowsAreAtFault(topic, err)
+	return d.config.Cluster.topics.standing(allPartitions(topic)).delaysOthers || d.config.Cluster.topics.rowsAreAtFault(topic, err)
 }

@@ -86,7 +86,7 @@ func (r *Reader) Preview(e event.Event, partitions []int32) (event.Record, error
 	}
 	var err error
 	if built.key != nil {
-		preview.Partition, err = newPartitioner().choose(built.key, built.size(), &wire.Topic{Partitions: partitions})
+		preview.Partition, err = newPartitioner().choose(built.key, built.size(), partitions, nil)
 	}
 	return preview, err
 }

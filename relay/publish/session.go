@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/IBM/sarama"
+
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
@@ -78,7 +80,8 @@ func (s *session) isOutdated(name string) bool {
 	if s.config.Ordered {
 		age = orderedMetadataAge
 	}
-	return t == nil || time.Since(t.FetchedAt) > age || name == s.config.Topic && s.config.Partitions.differsFrom(len(t.Partitions))
+	return t == nil || time.Since(t.FetchedAt) > age || s.config.Cluster.topics.hasFailedSince(name, t.FetchedAt) ||
+		name == s.config.Topic && s.config.Partitions.differsFrom(len(t.Partitions))
 }
 
 // refresh fetches metadata and returns the errors by topic.
@@ -91,14 +94,15 @@ func (s *session) refresh(ctx context.Context, names []string) map[string]error 
 	}
 	found, failed := s.client.LookUpTopics(ctx, names)
 	maps.Copy(s.topics, found)
+	s.config.Cluster.topics.described(found)
 	if t := found[s.config.Topic]; t != nil {
 		s.config.Partitions.update(len(t.Partitions))
 	}
 	return failed
 }
 
-// check verifies that the topic exists and that each partition has a reachable leader. Without a topic it verifies
-// that a broker issues a producer id.
+// check verifies that the topic exists, that a partition has a leader, and that all leaders are
+// reachable. Without a topic it verifies that a broker issues a producer id.
 func (s *session) check(ctx context.Context, name string) error {
 	if name == "" {
 		if err := s.client.DiscoverBrokers(ctx); err != nil {
@@ -110,8 +114,11 @@ func (s *session) check(ctx context.Context, name string) error {
 		return err
 	}
 	t := s.topics[name]
-	targets := make([]wire.TopicPartition, len(t.Partitions))
-	for i, partition := range t.Partitions {
+	if len(t.Writable) == 0 {
+		return fmt.Errorf("find the leaders of topic %q: %w", name, sarama.ErrLeaderNotAvailable)
+	}
+	targets := make([]wire.TopicPartition, len(t.Writable))
+	for i, partition := range t.Writable {
 		targets[i] = wire.TopicPartition{Topic: name, Partition: partition}
 	}
 	brokers, errs, err := s.client.Leaders(ctx, targets)

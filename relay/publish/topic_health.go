@@ -14,118 +14,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
-// A topic that takes no records must not delay the others. Its events get a RetriableError, and so leave the queue. An event
-// topic is one that a row names instead of the fleet's.
-
-// The retries of a failing partition end after these times if other topics wait for them. Both allow for an ordinary change of
-// leader. The second is longer, because giving up on an unknown outcome can cause duplicates.
-const patience, patienceIfUnknown = 300 * time.Millisecond, 700 * time.Millisecond
-
-// unusable returns the outcome for a topic whose name is invalid or that the broker refused recently.
-func (d *delivery) unusable(name string) (event.Outcome, bool) {
-	switch {
-	case name == "":
-		return event.Outcome{Kind: event.PermanentError, Reason: "the event names no topic, and the fleet has none"}, true
-	case name != d.config.Topic && !wire.IsLegalName(name):
-		return event.Outcome{Kind: event.PermanentError, Reason: "the event's own topic has an invalid name"}, true
-	default:
-		return d.config.Cluster.topics.cached(allPartitions(name))
-	}
-}
-
-// concernsTopic reports whether other topics may work despite err. A relay that cannot reach a leader of the fleet's topic
-// must trip its circuit breaker, so that other relays take over.
-func (c Config) concernsTopic(topic string, err error) bool {
-	if wire.IsDialError(err) {
-		return topic != c.Topic
-	}
-	return wire.MaySpareOtherTopics(err)
-}
-
-func (d *delivery) mayIsolate(topic string, err error) bool {
-	return !d.isClusterUnreachable && d.config.concernsTopic(topic, err)
-}
-
-// retryFor is how long the first chunk of a failed queue is retried.
-func (d *delivery) retryFor(q *queue) time.Duration {
-	if !d.mayIsolate(q.target.Topic, q.err) {
-		return d.config.RetryFor
-	}
-	switch delaysOthers, isIsolated := d.config.Cluster.topics.standing(q.target.Topic); {
-	case !delaysOthers:
-		return d.config.RetryFor
-	case len(q.chunks) > 0 && q.chunks[0].mayBeAppended && !isIsolated:
-		return min(d.config.RetryFor, patienceIfUnknown)
-	case !isIsolated:
-		return min(d.config.RetryFor, patience)
-	default:
-		return 0
-	}
-}
-
-func (d *delivery) noteFailure(to wire.TopicPartition, err error) {
-	if !d.mayIsolate(to.Topic, err) {
-		return
-	}
-	if d.config.Cluster.topics.rowsAreAtFault(to.Topic, err) {
-		to.Partition = wholeTopic
-	}
-	d.config.Cluster.topics.failed(to, err)
-	d.config.Cluster.signal()
-}
-
-// refuse handles a failure of a topic or partition. A missing or forbidden event topic refuses its events at once. Other
-// errors may affect every topic, and are left to resolveTopicFailures.
-func (d *delivery) refuse(f topicFailure) {
-	d.noteFailure(f.target, f.err)
-	if !d.config.Cluster.topics.rowsAreAtFault(f.target.Topic, f.err) {
-		d.topicFailures = append(d.topicFailures, f)
-		return
-	}
-	outcome, _ := d.config.Cluster.topics.isolate(allPartitions(f.target.Topic), f.err)
-	d.setOutcome(f.unsent, outcome)
-}
-
-// topicFailure holds the events of a failed partition until the extent of the outage is known.
-type topicFailure struct {
-	target          wire.TopicPartition
-	unknown, unsent []int
-	err             error
-}
-
-// resolveTopicFailures postpones the events of failed partitions if another topic works. Otherwise the failure is a problem of
-// the cluster. Neither uses up an attempt.
-func (d *delivery) resolveTopicFailures(s *session) {
-	for _, f := range d.topicFailures {
-		outcome, isIsolated := d.config.Cluster.topics.isolate(f.target, f.err)
-		if !isIsolated {
-			d.recordProblem(fmt.Sprintf("send to topic %q", f.target.Topic), f.err)
-			continue
-		}
-		d.setOutcome(f.unknown, outcome)
-		d.setOutcome(f.unsent, outcome)
-		delete(s.topics, f.target.Topic) // The next try has no retries, so it needs the current leaders.
-	}
-}
-
-// eventTopicOutcome is always a RetriableError: the topic may yet be created or fixed.
-func eventTopicOutcome(topic string, err error) event.Outcome {
-	switch wire.Classify(err).Code {
-	case problem.TopicMissing:
-		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic does not exist"}
-	case problem.TopicForbidden:
-		return event.Outcome{Kind: event.RetriableError, Reason: fmt.Sprintf("the broker does not let the relay write to the event's own topic %q: grant Write and Describe on it", topic)}
-	default:
-		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic cannot be written to now: " + wire.BrokerReason(err)}
-	}
-}
-
 const (
 	// missingFor is how long a missing or forbidden event topic is not asked for again.
 	missingFor = 5 * time.Second
 	// The events of an unavailable topic wait for a quarter of its outage so far, within these bounds. No request is sent for
 	// the shorter time.
 	minRetryAfter, maxRetryAfter = time.Second, 30 * time.Second
+	// electionTime is how long a partition may be without a leader before its events are postponed.
+	electionTime = 5 * time.Second
 	// failingFor covers the longest wait between two probes of a tripped circuit breaker.
 	failingFor = 8 * time.Second
 	// retryMargin is how late a retry may be before its topic counts as no longer used.
@@ -144,13 +40,16 @@ type FailingTopic struct {
 	Code  problem.Code
 	// Cause is the meaning of the broker's error code. The broker's own message may quote a record.
 	Cause string
+	// Partitions are the failing ones, in ascending order. They are nil if no other partition works.
+	Partitions []int32
 }
 
 func allPartitions(topic string) wire.TopicPartition {
 	return wire.TopicPartition{Topic: topic, Partition: wholeTopic}
 }
 
-// topicHealth knows the topics that a relay uses, and their failures. It tells the outage of one topic from that of all.
+// topicHealth knows the topics that a relay uses, and their failures. It tells the outage of one
+// partition or topic from that of all.
 type topicHealth struct {
 	fleetTopic          string
 	maxBackoff          time.Duration
@@ -164,12 +63,17 @@ type topicState struct {
 	usedAt time.Time
 	// failures is by partition, until that accepts records or the failure expires.
 	failures map[int32]*partitionFailure
+	// metadata is the newest that any producer has fetched, or nil.
+	metadata *wire.Topic
+	// acceptedBy is the partition that has last accepted records, at acceptedAt.
+	acceptedBy int32
+	acceptedAt time.Time
 }
 
 type partitionFailure struct {
 	first, last time.Time
 	err         error
-	// isIsolated: its events wait, and the other topics continue.
+	// isIsolated: its events wait, and the other partitions and topics continue.
 	isIsolated bool
 	// outcome is given to events without a request, until cachedUntil.
 	outcome     event.Outcome
@@ -203,60 +107,86 @@ func (h *topicHealth) use(names []string) {
 	}
 }
 
+func (h *topicHealth) described(topics map[string]*wire.Topic) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for name, metadata := range topics {
+		h.named(name).metadata = metadata
+	}
+}
+
 func (h *topicHealth) accepted(to wire.TopicPartition) {
 	if to.Topic == h.fleetTopic {
 		h.fleetTopicHasWorked.Store(true)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if t := h.byName[to.Topic]; t != nil {
-		delete(t.failures, to.Partition)
-		delete(t.failures, wholeTopic)
+	t := h.byName[to.Topic]
+	if t == nil {
+		return
+	}
+	delete(t.failures, to.Partition)
+	delete(t.failures, wholeTopic)
+	if to.Partition != wholeTopic {
+		t.acceptedBy, t.acceptedAt = to.Partition, time.Now()
 	}
 }
 
-func (h *topicHealth) failed(to wire.TopicPartition, err error) {
+// failed dates a new failure from the start of its batch, so that the partitions which have accepted
+// records of that batch count as working.
+func (h *topicHealth) failed(to wire.TopicPartition, err error, since time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.record(to, err)
+	h.record(to, err, since)
 }
 
 // record needs mu.
-func (h *topicHealth) record(to wire.TopicPartition, err error) *partitionFailure {
-	failures, now := h.named(to.Topic).failures, time.Now()
-	if failures[to.Partition] == nil {
-		failures[to.Partition] = &partitionFailure{first: now}
-	}
+func (h *topicHealth) record(to wire.TopicPartition, err error, since time.Time) *partitionFailure {
+	failures := h.named(to.Topic).failures
 	f := failures[to.Partition]
-	f.last, f.err = now, err
+	if f == nil || !f.isIsolated && since.Sub(f.last) > failingFor {
+		f = &partitionFailure{first: since}
+		failures[to.Partition] = f
+	}
+	f.last, f.err = time.Now(), err
 	return f
 }
 
-// isolate returns the outcome for the events of a failed partition. It reports false for an outage of every topic.
-func (h *topicHealth) isolate(to wire.TopicPartition, err error) (event.Outcome, bool) {
+// isolate returns the outcome for the events of a failed partition, which gets no new event during
+// the pause. It reports false if nothing else works.
+func (h *topicHealth) isolate(to wire.TopicPartition, err error, pause time.Duration) (event.Outcome, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	f := h.record(to, err)
+	f := h.record(to, err, time.Now())
+	var failing string
 	switch {
 	case h.rowsAreAtFault(to.Topic, err):
 		f.isIsolated, f.outcome, f.cachedUntil = true, eventTopicOutcome(to.Topic, err), f.last.Add(missingFor)
+		return f.outcome, true
+	case h.byName[to.Topic].hasWorkingPartitionBeside(to.Partition):
+		failing = fmt.Sprintf("partition %d of topic %q", to.Partition, to.Topic)
 	case h.hasWorkingTopicBeside(to.Topic):
-		f.isIsolated, f.cachedUntil = true, f.last.Add(minRetryAfter)
-		f.outcome = event.Outcome{
-			Kind: event.RetriableError, Reason: fmt.Sprintf("the event's topic %q cannot be written to now: %s", to.Topic, wire.BrokerReason(err)),
-			RetryAfter: min(max(f.last.Sub(f.first)/4, minRetryAfter), maxRetryAfter),
-		}
+		failing = fmt.Sprintf("topic %q", to.Topic)
 	default:
 		f.isIsolated = false
+		return f.outcome, false
 	}
-	return f.outcome, f.isIsolated
+	f.isIsolated = true
+	if end := f.last.Add(pause); end.After(f.cachedUntil) {
+		f.cachedUntil = end
+	}
+	f.outcome = event.Outcome{
+		Kind: event.RetriableError, Reason: event.Postponed + "the event's " + failing + " cannot be written to now: " + wire.BrokerReason(err),
+		RetryAfter: min(max(f.last.Sub(f.first)/4, minRetryAfter), maxRetryAfter),
+	}
+	return f.outcome, true
 }
 
 // isolateAfterProbe caches no outcome, because a probe fails for a single partition too.
 func (h *topicHealth) isolateAfterProbe(to wire.TopicPartition, err error) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	f := h.record(to, err)
+	f := h.record(to, err, time.Now())
 	f.isIsolated = h.hasWorkingTopicBeside(to.Topic)
 	return f.isIsolated
 }
@@ -273,14 +203,84 @@ func (h *topicHealth) cached(to wire.TopicPartition) (event.Outcome, bool) {
 	return event.Outcome{}, false
 }
 
-// standing reports whether other topics would wait for retries of this one, and whether it is known to refuse records.
-func (h *topicHealth) standing(name string) (delaysOthers, isIsolated bool) {
+// forKeyless returns the partitions of a topic that should take events without a key, and never none.
+func (h *topicHealth) forKeyless(name string, metadata *wire.Topic) []int32 {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, f := range h.named(name).failures {
-		isIsolated = isIsolated || f.isIsolated
+	choice := metadata.Writable
+	if t := h.byName[name]; t != nil && len(t.failures) > 0 {
+		choice = slices.DeleteFunc(slices.Clone(choice), func(partition int32) bool {
+			f := t.failures[partition]
+			return f != nil && (time.Since(f.last) < failingFor || time.Now().Before(f.cachedUntil))
+		})
 	}
-	return h.hasWorkingTopicBeside(name), isIsolated
+	if len(choice) == 0 {
+		return metadata.Partitions
+	}
+	return choice
+}
+
+// hasFailedSince tells a producer that another one may have met a change of leader.
+func (h *topicHealth) hasFailedSince(name string, at time.Time) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if t := h.byName[name]; t != nil {
+		for _, f := range t.failures {
+			if f.last.After(at) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// standing is what a failure of one partition means for the others.
+type standing struct {
+	// hasWorkingPartition is about the same topic, and delaysOthers about any.
+	hasWorkingPartition, delaysOthers bool
+	// isIsolated is set if the partition is known to refuse records, or all of its topic.
+	isIsolated bool
+	// mayBeElection is set while the failure is recent, and looks like a change of leader.
+	mayBeElection bool
+}
+
+func (h *topicHealth) standing(of wire.TopicPartition) (s standing) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	t := h.named(of.Topic)
+	s.hasWorkingPartition = t.hasWorkingPartitionBeside(of.Partition)
+	s.delaysOthers = s.hasWorkingPartition || h.hasWorkingTopicBeside(of.Topic)
+	f := t.failures[of.Partition]
+	if f != nil && (s.hasWorkingPartition || t.isLeaderless(of.Partition)) {
+		s.isIsolated = f.isIsolated
+		s.mayBeElection = !f.isIsolated && time.Since(f.first) < electionTime
+	} else {
+		s.isIsolated = t.firstIsolated() != nil
+	}
+	return s
+}
+
+func (t *topicState) isLeaderless(partition int32) bool {
+	return t.metadata != nil && partition != wholeTopic && t.metadata.InSync[partition] == 0
+}
+
+// hasWorkingPartitionBeside needs evidence, because a quiet partition may fail just the same. Another
+// partition must have accepted records since the failure began, or have more replicas in sync.
+func (t *topicState) hasWorkingPartitionBeside(failing int32) bool {
+	f := t.failures[failing]
+	if f == nil || failing == wholeTopic || t.metadata == nil || !wire.LacksReplicas(f.err) {
+		return false
+	}
+	inSync := t.metadata.InSync
+	if t.acceptedAt.After(f.first) && t.failures[t.acceptedBy] == nil && inSync[t.acceptedBy] > 0 {
+		return true
+	}
+	for partition, replicas := range inSync {
+		if replicas > inSync[failing] && t.failures[partition] == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // hasWorkingTopicBeside needs mu. The fleet's topic counts even without events.
@@ -302,8 +302,8 @@ func (h *topicHealth) isFailing(name string) bool {
 	if t == nil {
 		return false
 	}
-	for _, f := range t.failures {
-		if time.Since(f.last) < failingFor || h.rowsAreAtFault(name, f.err) {
+	for partition, f := range t.failures {
+		if time.Since(f.last) < failingFor && !t.hasWorkingPartitionBeside(partition) || h.rowsAreAtFault(name, f.err) {
 			return true
 		}
 	}
@@ -330,7 +330,9 @@ func (h *topicHealth) state() (failing []FailingTopic, noTopicWorks, hasFailures
 			lastFailed = name
 		}
 		if f := t.firstIsolated(); f != nil {
-			failing = append(failing, FailingTopic{Topic: name, Code: wire.Classify(f.err).Code, Cause: wire.MeaningOf(f.err)})
+			failing = append(failing, FailingTopic{
+				Topic: name, Code: wire.Classify(f.err).Code, Cause: wire.MeaningOf(f.err), Partitions: t.isolatedPartitions(),
+			})
 		}
 	}
 	slices.SortFunc(failing, func(a, b FailingTopic) int { return cmp.Compare(a.Topic, b.Topic) })
@@ -344,4 +346,19 @@ func (t *topicState) firstIsolated() *partitionFailure {
 		}
 	}
 	return nil
+}
+
+// isolatedPartitions is nil if the whole topic is out.
+func (t *topicState) isolatedPartitions() (partitions []int32) {
+	isPartial := false
+	for _, partition := range slices.Sorted(maps.Keys(t.failures)) {
+		if t.failures[partition].isIsolated && partition != wholeTopic {
+			partitions = append(partitions, partition)
+			isPartial = isPartial || t.hasWorkingPartitionBeside(partition)
+		}
+	}
+	if !isPartial {
+		return nil
+	}
+	return partitions
 }

@@ -167,13 +167,18 @@ const (
 	MaxTopicBytes     = 249
 )
 
-// RefusingTopic is a topic that takes no records while others do.
+// MaxRefusingPartitions limits RefusingTopic.Partitions.
+const MaxRefusingPartitions = 16
+
+// RefusingTopic is a topic that takes no records, in some partitions or all, while others do.
 type RefusingTopic struct {
 	Name string `json:"name"`
 	// Code is TopicMissing, TopicForbidden, Unreachable or BrokerFailed.
 	Code problem.Code `json:"code"`
 	// RefusesTimestamps is the problem.DetailClock of a topic.
 	RefusesTimestamps bool `json:"refusesTimestamps,omitempty"`
+	// Partitions are the lowest of those that fail. They are left out if the whole topic does.
+	Partitions []int32 `json:"partitions,omitempty"`
 }
 
 // IsWrong tells a mistake in the rows that name the topic from an outage, or a mistake in the fleet's settings.

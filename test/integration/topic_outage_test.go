@@ -2,6 +2,7 @@ package integration
 
 import (
 	"fmt"
+	"reflect"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -53,7 +54,7 @@ func TestMissingFleetTopicStopsNoOtherTopic(t *testing.T) {
 
 		f.publishBeside(working)
 		r.await("the topic is named", func(c report.Report) bool {
-			return c.Broker.Code == problem.OK && len(c.RefusingTopics) == 1 && c.RefusingTopics[0] == report.RefusingTopic{Name: f.name, Code: problem.TopicMissing}
+			return c.Broker.Code == problem.OK && reflect.DeepEqual(c.RefusingTopics, []report.RefusingTopic{{Name: f.name, Code: problem.TopicMissing}})
 		})
 		r.awaitLog(`"topic":"` + f.name + `","code":"TopicMissing"`)
 

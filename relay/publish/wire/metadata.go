@@ -67,6 +67,8 @@ type Topic struct {
 	Partitions []int32
 	// Writable lists the partitions with a leader.
 	Writable []int32
+	// InSync counts the replicas in sync of each partition that has a leader.
+	InSync map[int32]int
 	// Limit is the maximum batch size in bytes.
 	Limit     int
 	FetchedAt time.Time
@@ -137,13 +139,18 @@ func (c *Client) partitions(name string) (*Topic, error) {
 		return nil, err
 	}
 	writable, err := c.sarama.WritablePartitions(name)
-	if err != nil {
+	if err != nil && !errors.Is(err, sarama.ErrLeaderNotAvailable) {
 		return nil, err
 	}
 	if len(all) == 0 {
 		return nil, sarama.ErrLeaderNotAvailable
 	}
-	return &Topic{Partitions: all, Writable: writable, FetchedAt: time.Now()}, nil
+	inSync := make(map[int32]int, len(writable))
+	for _, partition := range writable {
+		replicas, _ := c.sarama.InSyncReplicas(name, partition) // Its error says that a replica is down.
+		inSync[partition] = max(1, len(replicas))
+	}
+	return &Topic{Partitions: all, Writable: writable, InSync: inSync, FetchedAt: time.Now()}, nil
 }
 
 // setLimits needs the DescribeConfigs permission, which few relays have. Without it, oversize batches are refused

@@ -1,0 +1,158 @@
+package publish
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
+)
+
+// This file keeps a topic or partition that takes no records from delaying the others. Its events
+// get a RetriableError, and so leave the queue. An event topic is one that a row names instead of
+// the fleet's.
+
+// The retries of a failing partition end after these times if other events wait for them. Both allow
+// for an ordinary change of leader. The second is longer, because giving up on an unknown outcome can
+// cause duplicates.
+const patience, patienceIfUnknown = 300 * time.Millisecond, 700 * time.Millisecond
+
+// unusable returns the outcome for a topic whose name is invalid or that the broker refused recently.
+func (d *delivery) unusable(name string) (event.Outcome, bool) {
+	switch {
+	case name == "":
+		return event.Outcome{Kind: event.PermanentError, Reason: "the event names no topic, and the fleet has none"}, true
+	case name != d.config.Topic && !wire.IsLegalName(name):
+		return event.Outcome{Kind: event.PermanentError, Reason: "the event's own topic has an invalid name"}, true
+	default:
+		return d.config.Cluster.topics.cached(allPartitions(name))
+	}
+}
+
+// concernsTopic reports whether other topics may work despite err. A relay that cannot reach a leader of the fleet's topic
+// must trip its circuit breaker, so that other relays take over.
+func (c Config) concernsTopic(topic string, err error) bool {
+	if wire.IsDialError(err) {
+		return topic != c.Topic
+	}
+	return wire.MaySpareOtherTopics(err)
+}
+
+func (d *delivery) mayIsolate(topic string, err error) bool {
+	return !d.isClusterUnreachable && d.config.concernsTopic(topic, err)
+}
+
+// retryFor is how long the first chunk of a failed queue is retried.
+func (d *delivery) retryFor(q *queue) time.Duration {
+	if !d.mayIsolate(q.target.Topic, q.err) {
+		return d.config.RetryFor
+	}
+	standing := d.config.Cluster.topics.standing(q.target)
+	isUnknown := len(q.chunks) > 0 && q.chunks[0].mayBeAppended
+	switch {
+	case !standing.delaysOthers:
+		return d.config.RetryFor
+	case standing.isIsolated && errors.Is(q.err, sarama.ErrNotLeaderForPartition):
+		return patience // The answer of the new leader decides whether the chunk needs its entry.
+	case standing.isIsolated:
+		return 0
+	case isUnknown && (standing.hasWorkingPartition || standing.mayBeElection):
+		return max(d.config.RetryFor, electionTime)
+	case isUnknown:
+		return min(d.config.RetryFor, patienceIfUnknown)
+	default:
+		return min(d.config.RetryFor, patience)
+	}
+}
+
+func (d *delivery) noteFailure(to wire.TopicPartition, err error) {
+	if !d.mayIsolate(to.Topic, err) {
+		return
+	}
+	if d.config.Cluster.topics.rowsAreAtFault(to.Topic, err) {
+		to.Partition = wholeTopic
+	}
+	d.config.Cluster.topics.failed(to, err, d.began)
+	d.config.Cluster.signal()
+}
+
+// refuse handles a failure of a topic or partition. A missing or forbidden event topic refuses its
+// events at once. Other errors may affect every topic, and are left to resolveTopicFailures.
+func (d *delivery) refuse(f topicFailure) {
+	d.noteFailure(f.target, f.err)
+	if !d.config.Cluster.topics.rowsAreAtFault(f.target.Topic, f.err) {
+		d.topicFailures = append(d.topicFailures, f)
+		return
+	}
+	outcome, _ := d.config.Cluster.topics.isolate(allPartitions(f.target.Topic), f.err, 0)
+	d.setOutcome(f.unsent, outcome)
+}
+
+// topicFailure holds the events of a failed partition until the extent of the outage is known.
+type topicFailure struct {
+	target wire.TopicPartition
+	// unknown is the chunk that may have been appended, or nil.
+	unknown *chunk
+	unsent  []int
+	err     error
+}
+
+// resolveTopicFailures postpones the events of failed partitions if another partition or topic works.
+// Otherwise the failure is a problem of the cluster. Neither uses up an attempt.
+func (d *delivery) resolveTopicFailures() {
+	for _, f := range d.topicFailures {
+		switch standing := d.config.Cluster.topics.standing(f.target); {
+		case standing.delaysOthers && standing.mayBeElection:
+			// The events stay as they are, and the next claim brings them again.
+		case !d.postpone(f, standing):
+			d.recordProblem(fmt.Sprintf("send to topic %q", f.target.Topic), f.err)
+		}
+	}
+}
+
+// postpone reports false if nothing else works.
+func (d *delivery) postpone(f topicFailure, standing standing) bool {
+	wasRefused := f.unknown != nil && f.unknown.isTurnedAway && wire.IsRefusedByPartition(f.err)
+	pause := minRetryAfter
+	if d.journal != nil && f.unknown != nil && !wasRefused {
+		// The repeats of the entry show when the partition works again. New events might get an
+		// unknown outcome too, and each would hold up a further shard.
+		pause = d.config.ReplicationTimeout + failingFor
+	}
+	outcome, isIsolated := d.config.Cluster.topics.isolate(f.target, f.err, pause)
+	if !isIsolated {
+		return false
+	}
+	events := f.unsent
+	if f.unknown != nil {
+		d.setOutcome(f.unknown.events, outcome)
+	}
+	if wasRefused { // The session is discarded all the same, so no other record gets these numbers.
+		f.unknown.mayBeAppended = false
+		d.setOutcome(f.unknown.events, event.Outcome{Kind: event.Unsent})
+		events = append(events, f.unknown.events...)
+	}
+	for _, i := range events {
+		// An event without a key stays unsent, and goes to a working partition with the next claim.
+		if d.events[i].Key != nil || !standing.hasWorkingPartition {
+			d.outcomes[i] = outcome
+		}
+	}
+	return true
+}
+
+// eventTopicOutcome is always a RetriableError: the topic may yet be created or fixed.
+func eventTopicOutcome(topic string, err error) event.Outcome {
+	switch wire.Classify(err).Code {
+	case problem.TopicMissing:
+		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic does not exist"}
+	case problem.TopicForbidden:
+		return event.Outcome{Kind: event.RetriableError, Reason: fmt.Sprintf("the broker does not let the relay write to the event's own topic %q: grant Write and Describe on it", topic)}
+	default:
+		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic cannot be written to now: " + wire.BrokerReason(err)}
+	}
+}
