@@ -255,7 +255,7 @@ var Catalog = []Condition{
 			{ReasonManual, "True", "`spec.replicas` sets the size.", ""},
 			{ReasonSuspended, "False", "`spec.suspend` is true.", ""},
 			{string(scaling.DatabaseUnavailable), "False", "No relay can use the database, so more would not help.", "See [DatabaseReachable](#databasereachable)."},
-			{string(scaling.BrokerUnavailable), "False", "No relay can use the broker or the schema registry, so more would not help.", "See [BrokerReachable](#brokerreachable) and [SchemaRegistryReachable](#schemaregistryreachable)."},
+			{string(scaling.BrokerUnavailable), "False", "No relay can use the broker or the schema registry, or events wait for a partition, so more relays would not help.", "See [BrokerReachable](#brokerreachable) and [SchemaRegistryReachable](#schemaregistryreachable)."},
 			{string(scaling.TableOwnedBy), "False", "One standby relay waits for another fleet's table.", "See [TableOwned](#tableowned)."},
 			{string(scaling.RelaysOfBefore), "False", "All relays wait for those of the previous configuration.", "See [Reconciling](#reconciling)."},
 			{

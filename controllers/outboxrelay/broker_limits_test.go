@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -25,6 +26,21 @@ func TestStatusNamesARefusingTopic(t *testing.T) {
 	require.Equal(t, "False TopicUnavailable", string(c.Status)+" "+c.Reason)
 	require.Contains(t, c.Message, `topic "strict" refuses records`)
 	require.NotContains(t, c.Message, "not a name")
+}
+
+func TestStatusNamesThePartitionsOfAllRelaysAndHoldsTheSize(t *testing.T) {
+	t.Parallel()
+	refusing := func(partitions ...int32) report.Report {
+		return reporting(func(r *report.Report) {
+			r.RefusingTopics = []report.RefusingTopic{{Name: "orders.events", Code: problem.BrokerFailed, Partitions: partitions}}
+		})
+	}
+	o := outbox()
+	s := scopeWith(o, refusing(2, 5), refusing(0, 5))
+	c := meta.FindStatusCondition(s.status(o.Status).Conditions, v1alpha1.ConditionBrokerReachable)
+	require.Equal(t, "False TopicUnavailable", string(c.Status)+" "+c.Reason)
+	require.Contains(t, c.Message, `topic "orders.events" refuses records in partitions 0, 2, 5: those events wait and other partitions continue`)
+	require.Equal(t, scaling.Unavailable, sampleOf(s).Broker)
 }
 
 func TestWrongTopicIsAWarningWhileOtherTopicsFlow(t *testing.T) {

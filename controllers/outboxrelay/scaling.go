@@ -74,7 +74,7 @@ func sampleOf(s *relayScope) scaling.Sample {
 	sample := scaling.Sample{
 		Current:     s.state.desired,
 		Database:    availability(databaseHealth(s.observation)),
-		Broker:      publishAvailability(s.observation),
+		Broker:      publishAvailability(s.observation, s.relay.Spec.Topic),
 		Overloads:   rates.Overloads,
 		RateLimited: s.isRateLimited(),
 		Throttled:   s.observation.Throttled(),
@@ -143,9 +143,11 @@ const maxKeys = 100
 var credentialCodes = []problem.Code{problem.CredentialsMissing, problem.CredentialsInvalid, problem.AuthenticationFailed, problem.TLSTooWeak}
 
 // publishAvailability is that of the broker, unless no relay can use the schema registry. A new relay has no cache, and would not start.
-func publishAvailability(o backlog.Observation) scaling.Availability {
+// A failing partition or topic counts too, because its events age the backlog at any size of the fleet.
+func publishAvailability(o backlog.Observation, fleetTopic string) scaling.Availability {
 	broker, registry := availability(brokerHealth(o)), registryHealth(o)
-	if broker == scaling.Available && registry.affected > 0 && registry.affected == registry.answered && registry.code != problem.SubjectUnavailable {
+	isRegistryDown := registry.affected > 0 && registry.affected == registry.answered && registry.code != problem.SubjectUnavailable
+	if broker == scaling.Available && (isRegistryDown || len(o.UnavailableTopics(fleetTopic)) > 0) {
 		return scaling.Unavailable
 	}
 	return broker

@@ -66,7 +66,7 @@ func (s *relayScope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
 	case scaling.TableOwnedBy, scaling.RelaysOfBefore:
 		set(metav1.ConditionFalse, string(s.decision.Reason), "the relays wait for the table: see TableOwned and Reconciling")
 	case scaling.BrokerUnavailable:
-		set(metav1.ConditionFalse, string(s.decision.Reason), "no relay can use the broker or the schema registry: the size is held, more relays could not help")
+		set(metav1.ConditionFalse, string(s.decision.Reason), "the broker, a partition or the schema registry is unavailable: the size is held, more relays could not help")
 	case scaling.CredentialsInvalid:
 		set(metav1.ConditionFalse, string(s.decision.Reason), "the relays' credentials are missing or refused: the size is held, more relays would have the same")
 	default:

@@ -149,11 +149,11 @@ func TestHoldRules(t *testing.T) {
 		},
 		"a broker outage": {
 			overloaded, func(s *Sample, _ *History) { s.Broker = Unavailable },
-			BrokerUnavailable, "no relay can use the broker or the schema registry: the size stays 2, more relays could not help",
+			BrokerUnavailable, "the broker, a partition or the schema registry is unavailable: the size stays 2, more relays could not help",
 		},
 		"a broker outage of a calm fleet": {
 			oversized, func(s *Sample, _ *History) { s.Broker = Unavailable },
-			BrokerUnavailable, "no relay can use the broker or the schema registry: the size stays 8, more relays could not help",
+			BrokerUnavailable, "the broker, a partition or the schema registry is unavailable: the size stays 8, more relays could not help",
 		},
 		"wrong credentials for the broker": {
 			overloaded, func(s *Sample, _ *History) { s.Broker = Refused },

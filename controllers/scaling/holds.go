@@ -39,7 +39,7 @@ func historyIncomplete(in input) (verdict, bool) {
 }
 
 func brokerUnavailable(in input) (verdict, bool) {
-	return in.hold(BrokerUnavailable, "no relay can use the broker or the schema registry: the size stays %d, more relays could not help", in.current),
+	return in.hold(BrokerUnavailable, "the broker, a partition or the schema registry is unavailable: the size stays %d, more relays could not help", in.current),
 		in.sample.Broker == Unavailable
 }
 

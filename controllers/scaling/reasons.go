@@ -18,7 +18,7 @@ var (
 	SampleUnavailable = declareReason("SampleUnavailable")
 	// HistoryIncomplete: the history is too short for a scale-down.
 	HistoryIncomplete = declareReason("HistoryIncomplete")
-	// BrokerUnavailable: no relay can publish, so more of them cannot either.
+	// BrokerUnavailable: no relay can publish the waiting events, so more of them cannot either.
 	BrokerUnavailable = declareReason("BrokerUnavailable")
 	// CredentialsInvalid: the relays' credentials are missing or wrong, and more
 	// relays would have the same.

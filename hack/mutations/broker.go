@@ -57,6 +57,21 @@ var brokerMutations = []mutation{
 		test{publish, "TestOutageOfOneTopicPostponesItsEvents"},
 	},
 	{
+		"an outage of one partition that stops all",
+		overlay.Change{File: publish + "/topic_health.go", Old: `t.acceptedAt.After(f.first)`, New: `false`},
+		test{publish, "TestFailingPartitionStopsOnlyItsKeys"},
+	},
+	{
+		"a part that leaves its entry although the old leader has appended it",
+		overlay.Change{File: publish + "/wire/produce.go", Old: ` && b.Offset < 0`},
+		test{publish, "TestOnlyAnAnswerWithoutAnOffsetSparesTheEntry"},
+	},
+	{
+		"an entry that is given up because its partition lacks replicas",
+		overlay.Change{File: publish + "/journal.go", Old: `return !c.lacksReplicas`, New: `return true`},
+		test{publish, "TestPartThatMayBeAppendedKeepsItsEntry"},
+	},
+	{
 		"an outage of one topic that costs attempts by shard",
 		overlay.Change{File: "relay/outbox/shards/retries.go", Old: `append(uncounted, s.Uncounted)`, New: `append(uncounted, false)`},
 		test{"relay/outbox/shards", "TestConformance/plain table/an outage of a topic costs no attempt"},

@@ -47,6 +47,7 @@
 //     send what its successor has sent too.
 //  3. Only a success makes a row published. OUT_OF_ORDER_SEQUENCE_NUMBER, and any refusal of a part that may have been sent
 //     before, put its events in doubt. Any failure after the write of a request has begun is an unknown outcome.
+//     A part leaves the entry without doubt only if each of its sends has got an answer that it was not appended.
 //  4. An entry has one part per partition, and a producer id is in one entry: a broker may remember only the last batch.
 //  5. A part is repeated whole, with the same row versions, to the same cluster id and topic id, or not at all. The settings
 //     must still name that topic for each of its rows, and the same encoding of keys. Other bytes may differ, since a broker compares only the numbers.

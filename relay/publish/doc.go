@@ -41,13 +41,14 @@
 // # Event failures and broker failures
 //
 // Outcomes describe events. The error, a Problem, describes the broker, or a failure of every topic in use. A broker failure
-// never makes an event fail. While another topic works, only the events of a failing topic get a RetriableError, with a
-// RetryAfter that costs no attempt (topic_health.go). An event topic is a topic that a row names instead of the
+// never makes an event fail. While another partition or topic works, only the events of a failing one get a
+// RetriableError, with a RetryAfter that costs no attempt (isolation.go). During an election they stay
+// Unsent instead, so that no row changes. An event topic is a topic that a row names instead of the
 // fleet's. If it is missing or forbidden, the row is at fault and its attempts count. Topics are never created.
 //
 // # What producers share
 //
-// The producers of a relay share what they learn (cluster_state.go): failing topics, the size above which a broker closes the
+// The producers of a relay share what they learn (cluster_state.go): failing topics and partitions (topic_health.go), the size above which a broker closes the
 // connection (request_size.go), and throttling.
 //
 // # Memory
