@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"slices"
+	"time"
 
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
@@ -65,7 +66,7 @@ func doNothing(ctx context.Context, s *System, _ *rand.Rand) (Hits, error) {
 
 // Faults returns every fault.
 func Faults() []Fault {
-	return slices.Concat([]Fault{control}, relayFaults(), databaseFaults(), brokerFaults(), topicFaults(), networkFaults(), midBatchFaults())
+	return slices.Concat([]Fault{control}, relayFaults(), databaseFaults(), brokerFaults(), topicFaults(), partitionFaults(), addressFaults(), networkFaults(), midBatchFaults())
 }
 
 // FaultsMatching returns the faults whose name matches a regular expression.
@@ -79,6 +80,29 @@ func FaultsMatching(pattern string) ([]Fault, error) {
 		return nil, fmt.Errorf("no fault matches %q", pattern)
 	}
 	return faults, nil
+}
+
+// errBrokenPromise fails the run. Most other errors of an Injector count as a miss, and the fault
+// is tried again.
+var errBrokenPromise = errors.New("a promise is broken")
+
+// promptTimeout allows for a few timeouts and a lease on a busy machine.
+const promptTimeout = 30 * time.Second
+
+// promptly polls check until it succeeds. After promptTimeout the promise counts as broken.
+func promptly(ctx context.Context, promise string, check func() error) error {
+	for began := time.Now(); ; {
+		err := check()
+		if err == nil {
+			return nil
+		}
+		if time.Since(began) > promptTimeout {
+			return fmt.Errorf("%w: %s: after %s: %w", errBrokenPromise, promise, promptTimeout, err)
+		}
+		if err := service.Sleep(ctx, 4*pollInterval); err != nil {
+			return err
+		}
+	}
 }
 
 // withRepair always calls repair after inject. If either fails, no hit counts.

@@ -57,8 +57,7 @@ func (s *System) withoutLeader(ctx context.Context, r *rand.Rand, takeAway, brin
 	if err != nil {
 		return Hits{}, err
 	}
-	leader := pick(r, partitions).Leader
-	broker := int(leader) - 1
+	broker := int(pick(r, partitions).Leader) - 1
 	led, err := s.awaitLeading(ctx, broker)
 	if err != nil {
 		return Hits{}, err
@@ -66,15 +65,27 @@ func (s *System) withoutLeader(ctx context.Context, r *rand.Rand, takeAway, brin
 	if err := takeAway(ctx, broker); err != nil {
 		return Hits{}, err
 	}
-	others := s.Brokers.Admin()
-	others.Addresses = slices.Delete(others.Addresses, broker, broker+1)
 	return withRepair(func() (Hits, error) {
-		err := waitFor(ctx, "other leaders", func() bool { still, err := s.partitionsLedBy(others, leader); return err == nil && still == Hits{} })
-		if err != nil {
+		if err := s.awaitOtherLeaders(ctx, broker); err != nil {
 			return Hits{}, err
 		}
 		return led, s.awaitProgress(ctx)
 	}, func() error { return bringBack(ctx, broker) })
+}
+
+// adminWithout leaves out a broker that may not answer.
+func (s *System) adminWithout(broker int) admin.Cluster {
+	others := s.Brokers.Admin()
+	others.Addresses = slices.Delete(others.Addresses, broker, broker+1)
+	return others
+}
+
+// awaitOtherLeaders waits until a broker that is away leads no partition.
+func (s *System) awaitOtherLeaders(ctx context.Context, broker int) error {
+	return waitFor(ctx, "other leaders", func() bool {
+		still, err := s.partitionsLedBy(s.adminWithout(broker), int32(broker+1))
+		return err == nil && still == Hits{}
+	})
 }
 
 // awaitInSync waits for replicas that lag after the previous fault: losing a second one could violate min.insync.replicas.

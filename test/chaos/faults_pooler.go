@@ -72,7 +72,7 @@ func (s *System) useSessionPooler(ctx context.Context, pods []*Pod) (err error) 
 		if err := volume.Write(s.Secret(pod.Fleet, pod.Site), "uri", pooler.URI(database, pod.Fleet.Name)); err != nil {
 			return err
 		}
-		if err := pod.Change(ctx, func(*relays.Options) {}); err != nil {
+		if err := pod.Restart(ctx); err != nil {
 			return err
 		}
 	}

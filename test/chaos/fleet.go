@@ -44,6 +44,9 @@ type Fleet struct {
 // maxClaimLeases is for how many leases a claim is renewed at most.
 const maxClaimLeases = 4
 
+// partitionsPerTopic is the number with which a topic is created. A fault adds more.
+const partitionsPerTopic = 6
+
 func outboxOf(fleet string) outbox.Table { return outbox.Table{Schema: fleet, Name: "outbox"} }
 
 func (s *System) startFleet(ctx context.Context, binary string, f *Fleet, o Options) (*Fleet, error) {
@@ -102,7 +105,7 @@ func (f *Fleet) orderIndexes() []sqlstore.Index {
 }
 
 func (f *Fleet) createTopic(ctx context.Context, s *System) error {
-	return s.Brokers.Admin().CreateTopic(ctx, admin.Topic{Name: f.Name, Partitions: 6, Replicas: Brokers})
+	return s.Brokers.Admin().CreateTopic(ctx, admin.Topic{Name: f.Name, Partitions: partitionsPerTopic, Replicas: Brokers})
 }
 
 func (s *System) settings(f *Fleet, site *Site) (settings.Settings, error) {
@@ -151,13 +154,19 @@ func (s *System) WriteSecret(f *Fleet, site *Site) error {
 	if err != nil {
 		return err
 	}
-	uri, _, _ := strings.Cut(strings.Replace(s.Database.URL(database, f.Name), s.Database.Address(), site.Database.Address(), 1), "?")
+	uri := s.uri(f, site.Database.Address())
 	for name, content := range map[string]string{"uri": uri, "ca.crt": string(authority), "broker-ca.crt": string(s.brokerCA), "password": s.brokerPassword} {
 		if err := volume.Write(dir, name, content+"\n"); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// uri is that of the fleet's role, with these hosts.
+func (s *System) uri(f *Fleet, hosts ...string) string {
+	uri, _, _ := strings.Cut(s.Database.URL(database, f.Name), "?")
+	return strings.Replace(uri, s.Database.Address(), strings.Join(hosts, ","), 1)
 }
 
 // startLoad commits and consumes events until the fleet closes.

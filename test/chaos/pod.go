@@ -88,6 +88,9 @@ func (p *Pod) Change(ctx context.Context, change func(*relays.Options)) error {
 	return err
 }
 
+// Restart ends the relay cleanly. The next process starts after restartDelay.
+func (p *Pod) Restart(ctx context.Context) error { return p.Change(ctx, func(*relays.Options) {}) }
+
 // Relay returns the current process, which may have exited.
 func (p *Pod) Relay() *relays.Relay {
 	p.mu.Lock()

@@ -127,7 +127,8 @@ func (s *System) tryTwice(ctx context.Context, fault Fault, plan Plan, sequence 
 	return tries, err
 }
 
-// inject injects one fault and waits for recovery. A miss is an error here only if a fleet stopped publishing.
+// inject injects one fault and waits for recovery. A miss is an error here only if a fleet
+// stopped publishing or broke a promise.
 func (s *System) inject(ctx context.Context, fault Fault, plan Plan, r *rand.Rand) (injection, error) {
 	attempt := injection{fault: fault.Name, began: time.Now()}
 	for _, fleet := range s.Fleets {
@@ -159,7 +160,7 @@ func (s *System) inject(ctx context.Context, fault Fault, plan Plan, r *rand.Ran
 	if attempt.missed != nil {
 		attempt.hits = Hits{} // A partial effect does not count.
 	}
-	if errors.Is(attempt.missed, errNoProgress) {
+	if errors.Is(attempt.missed, errNoProgress) || errors.Is(attempt.missed, errBrokenPromise) {
 		err = errors.Join(attempt.missed, err)
 	}
 	return attempt, err

@@ -190,6 +190,24 @@ func (c Cluster) MoveLeaders(topic string) error {
 	return nil
 }
 
+// AssignReplicas starts to move one partition to these brokers, and does not wait for that.
+func (c Cluster) AssignReplicas(topic string, partition int32, replicas []int32) error {
+	partitions, err := c.DescribeTopic(topic)
+	if err != nil {
+		return fmt.Errorf("assign replicas in topic %s: %w", topic, err)
+	}
+	assignment := make([][]int32, len(partitions))
+	for i, p := range partitions {
+		assignment[i] = p.Replicas
+	}
+	assignment[partition] = replicas
+	err = c.withAdmin(func(admin sarama.ClusterAdmin) error { return admin.AlterPartitionReassignments(topic, assignment) })
+	if err != nil {
+		return fmt.Errorf("assign replicas in topic %s: %w", topic, err)
+	}
+	return nil
+}
+
 // electionErrors ignores leaders that the cluster has already moved.
 func electionErrors(results map[int32]*sarama.PartitionResult) error {
 	var errs []error
