@@ -1,0 +1,113 @@
+package shards
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
+)
+
+// This file is the part of the survey that keeps the positions among delayed and FAILED rows.
+
+const (
+	// maxListedKeys bounds the lookups of a listing and of a sample. With more keys, scans of delayed and
+	// FAILED rows start at the beginning.
+	maxListedKeys = 10_000
+	// A complete listing also finds keys that were not listed before. It reads two indexes whole, though
+	// not the rows below its position. It runs after updates of the table, and then pauses for a
+	// hundred times as long, up to maxListingPause.
+	listingPause, maxListingPause = 100, 15 * time.Second
+	// completeListingEvery is for rows that are inserted as delayed or FAILED.
+	completeListingEvery = 5 * time.Minute
+)
+
+// followDelayedRows lists the keys of delayed and FAILED rows while dead rows are among them.
+func (s *Store) followDelayedRows(ctx context.Context, session *session, state surveyState) error {
+	s.deadDelayedRows.followVacuum(state.DeadRows)
+	if !s.deadDelayedRows.exist() {
+		session.cursor.ForgetDelayed()
+		return nil
+	}
+	if last := &session.survey.complete.state; state.Replayed != last.Replayed {
+		session.cursor.ForgetDelayed() // A republished row is delayed below every position.
+		last.Replayed = state.Replayed
+	}
+	return s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
+		if err := c.listDelayedKeys(ctx, state); err != nil {
+			return err
+		}
+		_, err := c.findDueShards(ctx, c.begin())
+		return err
+	})
+}
+
+func (c *connection) listDelayedKeys(ctx context.Context, state surveyState) error {
+	last, before := &c.survey.complete, c.cursor.View()
+	from, listed := unlistedFrom(before, owner.All()), before.ListedKeys()
+	hasChanged := listed == nil || state.Updates != last.state.Updates || from < last.unlistedFrom || time.Since(last.at) > completeListingEvery
+	isComplete := hasChanged && c.survey.nextComplete.hasExpired() || listed == nil && !c.retries.hasTooManyKeys.Load()
+	if !isComplete && len(listed) == 0 {
+		return nil
+	}
+	args := listedArgs(before, owner.All())
+	// Another relay may have refused a recent low row before this one has seen it.
+	args["is_complete"], args["unlisted_from"], args["limit"] = isComplete, lookBack(from), maxListedKeys+1
+	begun := time.Now()
+	heads, err := commitWith(ctx, c.begin(), pgx.RowToStructByName[cursor.Head], "delayed_heads", args)
+	if isComplete {
+		c.survey.nextComplete.reset(min(listingPause*time.Since(begun), maxListingPause))
+	}
+	if err != nil {
+		return err
+	}
+	if len(heads) > 0 {
+		c.retries.hasDelayed.Store(true)
+	}
+	c.retries.hasTooManyKeys.Store(len(heads) > maxListedKeys)
+	if len(heads) > maxListedKeys {
+		c.cursor.ForgetDelayed() // Without a listing, only a scan from the beginning finds a retry with an old due time.
+		return nil
+	}
+	c.cursor.Listed(before, heads, isComplete)
+	if isComplete {
+		last.state, last.at, last.unlistedFrom = state, begun, unlistedFrom(c.cursor.View(), owner.All())
+	}
+	return nil
+}
+
+// deadRows remembers that a scan from the beginning of an index has met many dead rows. Scans then
+// keep positions, which can hide a row that a user has edited by hand. So they return to the
+// beginning when vacuum has removed half of the table's dead rows.
+type deadRows struct {
+	mu    sync.Mutex
+	found bool
+	most  int64
+}
+
+// maxDeadWork is what such a scan may read in vain, in pages and entries of an index.
+const maxDeadWork = 40
+
+func (d *deadRows) exist() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.found
+}
+
+func (d *deadRows) noteFound() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.found = true
+}
+
+func (d *deadRows) followVacuum(inTable int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.most = max(d.most, inTable)
+	if inTable < d.most/2 {
+		d.found, d.most = false, inTable
+	}
+}
