@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -51,6 +52,9 @@ func (s *Server) failedEvent(ctx context.Context, r request) (any, error) {
 	return events[0], nil
 }
 
+// recordSize is the part of an error that differs among records that are too large.
+var recordSize = regexp.MustCompile(`has \d+ bytes`)
+
 // groupByError lists the largest group first.
 func groupByError(events []fleet.FailedEvent) (all failedEvents) {
 	if len(events) > maxGroupedEvents {
@@ -59,10 +63,11 @@ func groupByError(events []fleet.FailedEvent) (all failedEvents) {
 	slices.SortStableFunc(events, func(a, b fleet.FailedEvent) int { return cmp.Compare(ptr.Deref(b.Blocked, 0), ptr.Deref(a.Blocked, 0)) })
 	byError := map[string]*failedGroup{}
 	for _, event := range events {
-		group := byError[event.Error]
+		text := recordSize.ReplaceAllString(event.Error, "has … bytes")
+		group := byError[text]
 		if group == nil {
-			group = &failedGroup{Error: event.Error, Pattern: likePattern(event.Error)}
-			byError[event.Error], all.Groups = group, append(all.Groups, group)
+			group = &failedGroup{Error: text, Pattern: likePattern(event.Error)}
+			byError[text], all.Groups = group, append(all.Groups, group)
 		}
 		group.Blocked += ptr.Deref(event.Blocked, 0)
 		if group.Count++; group.Count <= maxExamples {
@@ -76,10 +81,10 @@ func groupByError(events []fleet.FailedEvent) (all failedEvents) {
 	return all
 }
 
-// likePattern is the narrowest pattern that matches an error. Relays compare without an escape character, so a
-// backslash is plain text, and the closest match for % is _.
+// likePattern is the narrowest pattern that matches an error, with any size of the record. Relays
+// compare without an escape character, so a backslash is plain text, and the closest match for % is _.
 func likePattern(text string) string {
-	pattern := []rune(strings.ReplaceAll(text, "%", "_"))
+	pattern := []rune(recordSize.ReplaceAllString(strings.ReplaceAll(text, "%", "_"), "has % bytes"))
 	if len(pattern) > maxPatternLength {
 		return string(pattern[:maxPatternLength-1]) + "%"
 	}
