@@ -93,3 +93,23 @@ func TestStatusNamesTheBrokersQuota(t *testing.T) {
 	require.Contains(t, c.Message, "quota")
 	require.True(t, sampleOf(s).Throttled)
 }
+
+func TestStatusNamesTheClockOrTheMissingRight(t *testing.T) {
+	t.Parallel()
+	for want, change := range map[string]func(*report.Report){
+		`topic "orders.events": the timestamps of records come from the relay's clock`: func(r *report.Report) {
+			r.Broker = report.Health{Code: problem.BrokerFailed, Details: []string{problem.DetailClock}}
+		},
+		`topic "own" refuses records (the timestamps of records come from the relay's clock`: func(r *report.Report) {
+			r.RefusingTopics = []report.RefusingTopic{{Name: "own", Code: problem.BrokerFailed, RefusesTimestamps: true}}
+		},
+		`topic "orders.events": grant Write`: func(r *report.Report) { r.Broker.Code = problem.TopicForbidden },
+		`topic "own" does not allow Write`: func(r *report.Report) {
+			r.RefusingTopics = []report.RefusingTopic{{Name: "own", Code: problem.TopicForbidden}}
+		},
+	} {
+		o := outbox()
+		c := meta.FindStatusCondition(scopeWith(o, reporting(change)).status(o.Status).Conditions, v1alpha1.ConditionBrokerReachable)
+		require.Contains(t, c.Message, want)
+	}
+}

@@ -177,3 +177,9 @@ func TestErrorOfOwnershipSessionIsReportedForDatabaseOrSchema(t *testing.T) {
 	tracker.setHealth(pipeline.Database, problem.Problem{Code: problem.ReadOnly})
 	require.Equal(t, []problem.Code{problem.ReadOnly, problem.OK}, databaseAndSchema(problem.Unreachable), "the database's own error comes first")
 }
+
+func TestReportSaysWhichTopicRefusesTimestamps(t *testing.T) {
+	topics := reportedTopics([]pipeline.RefusingTopic{{Topic: "a", Cause: problem.RefusedTimestamp}, {Topic: "b", Cause: "no leader"}})
+	require.True(t, topics[0].RefusesTimestamps)
+	require.False(t, topics[1].RefusesTimestamps)
+}
