@@ -190,3 +190,32 @@ func TestBacklogExcludesBlockedSuspectedPoison(t *testing.T) {
 	require.Equal(t, 1, b.Blocked)
 	require.Zero(t, b.OldestEligible, "the age of a blocked row would grow without limit")
 }
+
+func TestAgesOfEveryPresetWithTimesThatSayNothing(t *testing.T) {
+	t.Parallel()
+	for preset, name := range presets {
+		t.Run(preset, func(t *testing.T) {
+			d := open(t, preset, outbox.Table{Schema: "public", Name: name})
+			store := d.Store(t)
+			set := func(column, value string) {
+				database.Exec(t, d.Owner, "UPDATE "+d.Table.SQL()+" SET "+quote(column)+" = "+value)
+			}
+			d.Insert(t, 3)
+			if d.Mapping.CreatedAt != "" {
+				set(d.Mapping.CreatedAt, "now() + interval '1 day'")
+				b := look(t, store)
+				require.Equal(t, b.OldestEligible, b.OldestUnsent, "the due time stands in")
+			}
+			set(d.Mapping.NextAttemptAt, "'-infinity'")
+			look(t, store)
+			time.Sleep(10 * time.Millisecond)
+			b := look(t, store)
+			require.GreaterOrEqual(t, min(b.OldestEligible, b.OldestUnsent), 10*time.Millisecond)
+
+			set(d.Mapping.NextAttemptAt, "now() + interval '1 day'")
+			later := look(t, store)
+			require.Zero(t, later.OldestEligible)
+			require.Greater(t, later.OldestUnsent, b.OldestUnsent)
+		})
+	}
+}

@@ -2,6 +2,9 @@ package shards
 
 import (
 	"context"
+	"slices"
+	"sync"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
@@ -54,7 +57,11 @@ func (s *Store) sample(ctx context.Context, session *session) (found event.Backl
 		if err == nil && extra.highestHead != nil && !stmts.Layout.Sequence.HasPosition() {
 			session.cursor.NoteDrawn(view, *extra.highestHead)
 		}
+		if err == nil && stmts.Layout.Sequence.HasPosition() {
+			s.drawn.raiseAges(&found, extra.lowestHead, view.Highest())
+		}
 		if err == nil {
+			s.RaiseAges(&found, extra.waiting)
 			s.ExplainBacklog(ctx, conn, stmts, &found, args)
 		}
 		return err
@@ -64,8 +71,9 @@ func (s *Store) sample(ctx context.Context, session *session) (found event.Backl
 
 // sampleExtras are the columns of backlog.sql that only the store needs.
 type sampleExtras struct {
-	deadWork    int64
-	highestHead *int64
+	deadWork                int64
+	lowestHead, highestHead *int64
+	waiting                 sqlstore.WaitingRows
 }
 
 func (e *sampleExtras) scanSample(result pgx.CollectableRow) (event.Backlog, error) {
@@ -74,8 +82,43 @@ func (e *sampleExtras) scanSample(result pgx.CollectableRow) (event.Backlog, err
 	err := sqlstore.ScanTargets{
 		"sampled_at": &b.SampledAt, "oldest_eligible": &eligible, "oldest_unsent": &unsent, "eligible": &b.Eligible, "blocked": &b.Blocked,
 		"failed": &b.Failed, "active_shards": &b.ActiveKeys, "inserted": &b.Inserted,
-		"dead_work": &e.deadWork, "highest_head": &e.highestHead,
+		"dead_work": &e.deadWork, "lowest_head": &e.lowestHead, "highest_head": &e.highestHead,
+		"undated": &e.waiting.Undated, "unsent": &e.waiting.Unsent,
 	}.Scan(result)
 	b.OldestEligible, b.OldestUnsent = sqlstore.Age(b.SampledAt, eligible), sqlstore.Age(b.SampledAt, unsent)
 	return b, err
+}
+
+// drawnNumbers dates the rows that a sample cannot list. In a long backlog that moves fast, a row
+// is published soon after it is first listed, although it has waited for much longer.
+type drawnNumbers struct {
+	mu sync.Mutex
+	// marks are the positions of the sequence at samples that reached their cap, in rising order.
+	marks []drawnMark
+}
+
+type drawnMark struct {
+	position int64
+	at       time.Time
+}
+
+// maxDrawnMarks last for half a day of samples.
+const maxDrawnMarks = 10_000
+
+// raiseAges counts the wait of the first queued row from the first mark that covers its number.
+func (d *drawnNumbers) raiseAges(b *event.Backlog, lowestHead *int64, position int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.marks = slices.DeleteFunc(d.marks, func(m drawnMark) bool {
+		isSetBack := position < m.position
+		return lowestHead == nil || m.position < *lowestHead || isSetBack
+	})
+	if len(d.marks) > 0 {
+		age := time.Since(d.marks[0].at)
+		b.OldestEligible, b.OldestUnsent = max(b.OldestEligible, age), max(b.OldestUnsent, age)
+	}
+	hasRisen := len(d.marks) == 0 || position > d.marks[len(d.marks)-1].position
+	if b.Eligible >= b.Cap && hasRisen && len(d.marks) < maxDrawnMarks {
+		d.marks = append(d.marks, drawnMark{position, time.Now()})
+	}
 }

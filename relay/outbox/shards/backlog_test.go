@@ -173,3 +173,38 @@ func TestRowsCountAsBlockedOnlyWhileAnEventBlocksThem(t *testing.T) {
 	q.Exec("UPDATE outbox SET next_attempt_at = now() + interval '1 hour' WHERE payload = 'a1'")
 	require.Equal(t, []int{0, 2}, eligibleAndBlocked(), "behind a retry")
 }
+
+// No row that the first sample has listed is left for the second.
+func TestAgeOfABacklogThatMovesFasterThanSamplesList(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	r := q.relay()
+	insert := func(rows int) {
+		q.Exec("INSERT INTO outbox (key, payload, created_at) SELECT 'a', 'a1', now() + interval '2 hours' FROM generate_series(1, $1::int)", rows)
+	}
+	insert(sqlstore.BacklogCap + 10)
+	r.Backlog()
+	seen := time.Now()
+	q.Exec("DELETE FROM outbox WHERE id <= $1", sqlstore.BacklogCap)
+	waited := time.Since(seen)
+	backlog := r.Backlog()
+	require.GreaterOrEqual(t, min(backlog.OldestEligible, backlog.OldestUnsent), waited)
+
+	q.Exec("TRUNCATE outbox RESTART IDENTITY")
+	insert(1)
+	backlog = r.Backlog()
+	require.Equal(t, 1, backlog.Eligible)
+	require.Zero(t, backlog.OldestEligible+backlog.OldestUnsent, "the number is used again")
+}
+
+func TestAgeOfLocalTimeWithoutAZoneAndWithoutOrdering(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	q.StoreConfig.Order = sqlstore.Order{}
+	q.Exec("ALTER TABLE outbox ALTER created_at TYPE timestamp, ALTER created_at SET DEFAULT now() AT TIME ZONE 'Asia/Tokyo'")
+	r := q.relay()
+	q.Insert("a1")
+	require.Zero(t, r.Backlog().OldestEligible)
+	time.Sleep(10 * time.Millisecond)
+	require.GreaterOrEqual(t, r.Backlog().OldestEligible, 10*time.Millisecond)
+}

@@ -45,6 +45,7 @@ type Store struct {
 	startingUntil timer
 	// lowRowSearches counts the calls of FindLowRows.
 	lowRowSearches atomic.Int64
+	drawn          drawnNumbers
 	purged         purgePosition
 	survivals      survivals
 	history        journal.History

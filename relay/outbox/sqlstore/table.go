@@ -73,6 +73,7 @@ type Table struct {
 	// uncheckedChanges counts the changes of the table since Config.Check last passed.
 	uncheckedChanges atomic.Int64
 	columnTypes      atomic.Pointer[event.ColumnTypes]
+	sightings        sightings
 
 	mu struct {
 		sync.Mutex

@@ -16,6 +16,9 @@ var audits = []testCase{
 	{"a probe sees a row below the positions of claims", probeSeesLowRow},
 	{"a probe knows when rows are hidden", probeKnowsHiddenRows},
 	{"times that were left unset distort no age", unsetTimes},
+	{"an age is at least the time for which a row was seen", agesOfSeenRows},
+	{"rows that come and go have no age", noAgeWhileKeepingUp},
+	{"rows that have to wait are unsent, but not eligible", agesOfDelayedRows},
 }
 
 // look repeats a probe that a busy machine has cut short.

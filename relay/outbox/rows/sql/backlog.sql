@@ -1,16 +1,18 @@
 -- Measures the backlog with bounded work: a count at its limit means "or more", and ages are those of the rows read.
 -- inserted comes from the server's statistics and includes rolled-back inserts.
+-- undated and unsent list the rows that were read, so that the relay can tell how long it has seen them wait.
+-- A due row that claims to be created in the future counts as unsent since it became due.
 /* relayfleet:backlog */
 WITH due AS MATERIALIZED (
     SELECT {{template "isClaimed" .}} AS claimed, {{.CreatedOrNull}} AS created,
-           {{template "dueAt" .}} AS since
+           {{template "dueAt" .}} AS since, {{template "idHash" .}} AS id
     FROM {{.Table}} AS o
     WHERE {{template "isQueued" .}}
       AND {{template "dueAt" .}} <= statement_timestamp()
     ORDER BY {{template "dueAt" .}}{{template "tieBreaker" .}}
     LIMIT {{.BacklogCap}}
 ), later AS MATERIALIZED (
-    SELECT {{template "isClaimed" .}} AS claimed, {{.CreatedOrNull}} AS created
+    SELECT {{template "isClaimed" .}} AS claimed, {{.CreatedOrNull}} AS created, {{template "idHash" .}} AS id
     FROM {{.Table}} AS o
     WHERE {{template "isQueued" .}}
       AND {{template "dueAt" .}} > statement_timestamp()
@@ -18,7 +20,7 @@ WITH due AS MATERIALIZED (
     LIMIT {{.BacklogCap}}
 ), poison AS MATERIALIZED (
     SELECT o.{{.LeaseTime}} AS since, {{.CreatedOrNull}} AS created,
-           o.{{.LeaseUntil}} <= statement_timestamp() AS expired
+           o.{{.LeaseUntil}} <= statement_timestamp() AS expired, {{template "idHash" .}} AS id
     FROM {{.Table}} AS o
     WHERE {{template "isSuspectedPoison" .}}
     LIMIT {{.BacklogCap}}
@@ -29,7 +31,10 @@ SELECT statement_timestamp() AS sampled_at,
        LEAST((SELECT min({{template "waitingSince" .}}) FROM due),
              (SELECT min({{template "waitingSince" .}}) FROM poison WHERE expired)) AS oldest_eligible,
        LEAST((SELECT min(created) FROM due), (SELECT min(created) FROM later),
-             (SELECT min(created) FROM poison)) AS oldest_unsent,
+             (SELECT min(created) FROM poison),
+             (SELECT min({{template "waitingSince" .}}) FROM due WHERE created > statement_timestamp())) AS oldest_unsent,
+       ARRAY(SELECT id FROM due WHERE since <= {{.UnsetUntil}}) AS undated,
+       ARRAY(SELECT id FROM due UNION ALL SELECT id FROM later UNION ALL SELECT id FROM poison) AS unsent,
        LEAST((SELECT count(*) FROM due) + (SELECT count(*) FROM poison WHERE expired), {{.BacklogCap}}) AS eligible,
        LEAST((SELECT count(*) FROM later WHERE claimed) + (SELECT count(*) FROM poison WHERE NOT expired), {{.BacklogCap}}) AS in_flight,
        LEAST((SELECT count(*) FROM due WHERE claimed) + (SELECT count(*) FROM poison WHERE expired), {{.BacklogCap}}) AS expired_leases,

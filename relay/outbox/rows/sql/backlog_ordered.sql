@@ -6,20 +6,21 @@
 -- active: the keys that a relay can work on, up to 101, one more than the largest fleet. A row without a key counts as a key.
 /* relayfleet:backlog_ordered */
 WITH RECURSIVE due AS MATERIALIZED (
-    SELECT k.since, k.waiting, k.key IS NULL AS keyless,
+    SELECT k.since, k.waiting, k.undated, k.key IS NULL AS keyless,
            k.key IS NOT NULL AND (COALESCE(head.delayed, false){{if .Halt}} OR halt.key IS NOT NULL{{end}}) AS blocked
     FROM (
-        SELECT p.key, min({{template "waitingSince" .}}) AS since, count(*) AS waiting
+        SELECT p.key, min({{template "waitingSince" .}}) AS since, count(*) AS waiting,
+               array_agg(p.id) FILTER (WHERE p.since <= {{.UnsetUntil}}) AS undated
         FROM (
             (SELECT {{template "dueAt" .}} AS since, {{.CreatedOrNull}} AS created,
-                    {{.OrderKey}} AS key
+                    {{.OrderKey}} AS key, {{template "idHash" .}} AS id
              FROM {{.Table}} AS o
              WHERE {{template "isQueued" .}}
                AND {{template "dueAt" .}} <= statement_timestamp()
              ORDER BY {{template "dueAt" .}}, o.{{.Order}}
              LIMIT {{.BacklogCap}})
             UNION ALL
-            (SELECT o.{{.LeaseTime}}, {{.CreatedOrNull}}, {{.OrderKey}}
+            (SELECT o.{{.LeaseTime}}, {{.CreatedOrNull}}, {{.OrderKey}}, {{template "idHash" .}}
              FROM {{.Table}} AS o
              WHERE {{template "isSuspectedPoison" .}}
                AND o.{{.LeaseUntil}} <= statement_timestamp()
@@ -76,6 +77,7 @@ WITH RECURSIVE due AS MATERIALIZED (
 )
 SELECT LEAST((SELECT min(d.since) FROM due AS d WHERE NOT d.blocked),
              (SELECT min(a.since) FROM active AS a WHERE a.due AND a.since > {{.UnsetUntil}})) AS oldest_eligible,
+       ARRAY(SELECT unnest(d.undated) FROM due AS d WHERE NOT d.blocked) AS undated,
        (SELECT LEAST(COALESCE(sum(d.waiting), 0), {{.BacklogCap}})::int8 FROM due AS d WHERE d.blocked) AS blocked,
        (SELECT COALESCE(sum(d.waiting), 0)::int8 FROM due AS d WHERE d.keyless) +
            (SELECT CASE WHEN count(*) = 101 THEN 101

@@ -78,6 +78,9 @@ SELECT FROM {{.Table}} AS o
 {{.StatusColumn}} = {{.Failed}}, {{.LeaseUntil}} = NULL,{{if .ClaimToken}} {{.ClaimToken}} = NULL,{{end}} {{.FailedTime}} = statement_timestamp()
 {{- end}}
 
+-- Lets a relay recognise a row in its next sample of the backlog, whatever the type of the id.
+{{define "idHash"}}hashtextextended(concat(o.{{.ID}}), 0){{end}}
+
 -- What the backlog counts as eligible or blocked.
 {{define "isEligibleOrBlocked" -}}
 {{template "isUnresolved" .}} AND {{template "dueAt" .}} <= statement_timestamp()

@@ -31,7 +31,7 @@ LEFT JOIN (
 /* relayfleet:backlog */
 WITH due AS MATERIALIZED (
     SELECT o."status" = 'INPROGRESS' AS claimed, NULL::timestamptz AS created,
-           (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since
+           (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since, hashtextextended(concat(o."id"), 0) AS id
     FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
       AND (o."status" <> 'INPROGRESS' OR o."generation" < 2)
@@ -39,7 +39,7 @@ WITH due AS MATERIALIZED (
     ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
     LIMIT 10000
 ), later AS MATERIALIZED (
-    SELECT o."status" = 'INPROGRESS' AS claimed, NULL::timestamptz AS created
+    SELECT o."status" = 'INPROGRESS' AS claimed, NULL::timestamptz AS created, hashtextextended(concat(o."id"), 0) AS id
     FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
       AND (o."status" <> 'INPROGRESS' OR o."generation" < 2)
@@ -48,7 +48,7 @@ WITH due AS MATERIALIZED (
     LIMIT 10000
 ), poison AS MATERIALIZED (
     SELECT o."lease_until" AS since, NULL::timestamptz AS created,
-           o."lease_until" <= statement_timestamp() AS expired
+           o."lease_until" <= statement_timestamp() AS expired, hashtextextended(concat(o."id"), 0) AS id
     FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" = 'INPROGRESS'
       AND o."generation" >= 2
@@ -58,7 +58,10 @@ SELECT statement_timestamp() AS sampled_at,
        LEAST((SELECT min(CASE WHEN since > '1970-01-02 00:00+00' THEN since ELSE created END) FROM due),
              (SELECT min(CASE WHEN since > '1970-01-02 00:00+00' THEN since ELSE created END) FROM poison WHERE expired)) AS oldest_eligible,
        LEAST((SELECT min(created) FROM due), (SELECT min(created) FROM later),
-             (SELECT min(created) FROM poison)) AS oldest_unsent,
+             (SELECT min(created) FROM poison),
+             (SELECT min(CASE WHEN since > '1970-01-02 00:00+00' THEN since ELSE created END) FROM due WHERE created > statement_timestamp())) AS oldest_unsent,
+       ARRAY(SELECT id FROM due WHERE since <= '1970-01-02 00:00+00') AS undated,
+       ARRAY(SELECT id FROM due UNION ALL SELECT id FROM later UNION ALL SELECT id FROM poison) AS unsent,
        LEAST((SELECT count(*) FROM due) + (SELECT count(*) FROM poison WHERE expired), 10000) AS eligible,
        LEAST((SELECT count(*) FROM later WHERE claimed) + (SELECT count(*) FROM poison WHERE NOT expired), 10000) AS in_flight,
        LEAST((SELECT count(*) FROM due WHERE claimed) + (SELECT count(*) FROM poison WHERE expired), 10000) AS expired_leases,

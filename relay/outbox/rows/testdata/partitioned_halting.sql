@@ -58,13 +58,14 @@ LIMIT @limit::int8;
 
 /* relayfleet:backlog_ordered */
 WITH RECURSIVE due AS MATERIALIZED (
-    SELECT k.since, k.waiting, k.key IS NULL AS keyless,
+    SELECT k.since, k.waiting, k.undated, k.key IS NULL AS keyless,
            k.key IS NOT NULL AND (COALESCE(head.delayed, false) OR halt.key IS NOT NULL) AS blocked
     FROM (
-        SELECT p.key, min(CASE WHEN since > '1970-01-02 00:00+00' THEN since ELSE created END) AS since, count(*) AS waiting
+        SELECT p.key, min(CASE WHEN since > '1970-01-02 00:00+00' THEN since ELSE created END) AS since, count(*) AS waiting,
+               array_agg(p.id) FILTER (WHERE p.since <= '1970-01-02 00:00+00') AS undated
         FROM (
             (SELECT (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created,
-                    hashtextextended(o."key"::text, 0) AS key
+                    hashtextextended(o."key"::text, 0) AS key, hashtextextended(concat(o."id"), 0) AS id
              FROM "public"."outbox" AS o
              WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
       AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
@@ -72,7 +73,7 @@ WITH RECURSIVE due AS MATERIALIZED (
              ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
              LIMIT 10000)
             UNION ALL
-            (SELECT o."lease_until", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END, hashtextextended(o."key"::text, 0)
+            (SELECT o."lease_until", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END, hashtextextended(o."key"::text, 0), hashtextextended(concat(o."id"), 0)
              FROM "public"."outbox" AS o
              WHERE o."status" = 'INPROGRESS'
       AND o."attempts" >= 2
@@ -130,6 +131,7 @@ WITH RECURSIVE due AS MATERIALIZED (
 )
 SELECT LEAST((SELECT min(d.since) FROM due AS d WHERE NOT d.blocked),
              (SELECT min(a.since) FROM active AS a WHERE a.due AND a.since > '1970-01-02 00:00+00')) AS oldest_eligible,
+       ARRAY(SELECT unnest(d.undated) FROM due AS d WHERE NOT d.blocked) AS undated,
        (SELECT LEAST(COALESCE(sum(d.waiting), 0), 10000)::int8 FROM due AS d WHERE d.blocked) AS blocked,
        (SELECT COALESCE(sum(d.waiting), 0)::int8 FROM due AS d WHERE d.keyless) +
            (SELECT CASE WHEN count(*) = 101 THEN 101

@@ -32,7 +32,7 @@ LEFT JOIN (
 /* relayfleet:backlog */
 WITH due AS MATERIALIZED (
     SELECT o."claim_token" IS NOT NULL AS claimed, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created,
-           (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) AS since
+           (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) AS since, hashtextextended(concat(o."event_id"), 0) AS id
     FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" = ANY ('{"PENDING"}')
       AND (o."claim_token" IS NULL OR o."attempts" < 2)
@@ -40,7 +40,7 @@ WITH due AS MATERIALIZED (
     ORDER BY (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
     LIMIT 10000
 ), later AS MATERIALIZED (
-    SELECT o."claim_token" IS NOT NULL AS claimed, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created
+    SELECT o."claim_token" IS NOT NULL AS claimed, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created, hashtextextended(concat(o."event_id"), 0) AS id
     FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" = ANY ('{"PENDING"}')
       AND (o."claim_token" IS NULL OR o."attempts" < 2)
@@ -49,7 +49,7 @@ WITH due AS MATERIALIZED (
     LIMIT 10000
 ), poison AS MATERIALIZED (
     SELECT o."lease_until" AS since, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created,
-           o."lease_until" <= statement_timestamp() AS expired
+           o."lease_until" <= statement_timestamp() AS expired, hashtextextended(concat(o."event_id"), 0) AS id
     FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" = 'PENDING' AND o."claim_token" IS NOT NULL
       AND o."attempts" >= 2
@@ -61,7 +61,10 @@ SELECT statement_timestamp() AS sampled_at,
        LEAST((SELECT min(CASE WHEN since > '1970-01-02 00:00+00' THEN since ELSE created END) FROM due),
              (SELECT min(CASE WHEN since > '1970-01-02 00:00+00' THEN since ELSE created END) FROM poison WHERE expired)) AS oldest_eligible,
        LEAST((SELECT min(created) FROM due), (SELECT min(created) FROM later),
-             (SELECT min(created) FROM poison)) AS oldest_unsent,
+             (SELECT min(created) FROM poison),
+             (SELECT min(CASE WHEN since > '1970-01-02 00:00+00' THEN since ELSE created END) FROM due WHERE created > statement_timestamp())) AS oldest_unsent,
+       ARRAY(SELECT id FROM due WHERE since <= '1970-01-02 00:00+00') AS undated,
+       ARRAY(SELECT id FROM due UNION ALL SELECT id FROM later UNION ALL SELECT id FROM poison) AS unsent,
        LEAST((SELECT count(*) FROM due) + (SELECT count(*) FROM poison WHERE expired), 10000) AS eligible,
        LEAST((SELECT count(*) FROM later WHERE claimed) + (SELECT count(*) FROM poison WHERE NOT expired), 10000) AS in_flight,
        LEAST((SELECT count(*) FROM due WHERE claimed) + (SELECT count(*) FROM poison WHERE expired), 10000) AS expired_leases,

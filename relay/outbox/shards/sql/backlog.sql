@@ -3,6 +3,7 @@
 -- Blocked rows keep their mark until they are claimed. If no retry and no FAILED row is left to block them, as after a replay,
 -- they count as eligible. dead_work is what the scans of delayed and FAILED rows have read in vain: a live row takes
 -- one entry of an index, and at most a fiftieth of a page.
+-- undated and unsent list the rows that were read, so that the relay can tell how long it has seen them wait.
 /* relayfleet:backlog */
 WITH heads AS MATERIALIZED (
     SELECT s.shard, h.number AS first, s.last
@@ -17,13 +18,13 @@ WITH heads AS MATERIALIZED (
         {{template "fromQueuedRows" .}} LIMIT 1000) AS q
         WHERE q.created <= statement_timestamp() LIMIT 1) AS c{{else}}NULL::timestamptz AS created{{end}}
 ), queued AS MATERIALIZED (
-    SELECT FROM heads AS s CROSS JOIN LATERAL (
-        SELECT
+    SELECT q.number FROM heads AS s CROSS JOIN LATERAL (
+        SELECT o.{{.Order}}::int8 AS number
         {{template "fromQueuedRows" .}} LIMIT {{.BacklogCap}}) AS q
     LIMIT {{.BacklogCap}}
 ), due AS MATERIALIZED (
-    SELECT s.shard, d.since, d.created FROM generate_series(0::int8, {{.LastShard}}) AS s (shard) CROSS JOIN LATERAL (
-        SELECT o.{{.NextAttemptAt}} AS since, {{.CreatedOrNull}} AS created
+    SELECT s.shard, d.since, d.created, d.number FROM generate_series(0::int8, {{.LastShard}}) AS s (shard) CROSS JOIN LATERAL (
+        SELECT o.{{.NextAttemptAt}} AS since, {{.CreatedOrNull}} AS created, o.{{.Order}}::int8 AS number
         {{template "fromDueRows" .}} LIMIT {{.BacklogCap}}) AS d
     LIMIT {{.BacklogCap}}
 ), delayed AS MATERIALIZED (
@@ -58,5 +59,8 @@ SELECT statement_timestamp() AS sampled_at,
        (SELECT count(*) FROM (SELECT shard FROM heads UNION SELECT shard FROM due) AS a) AS active_shards,
        (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
         WHERE s.relid = ANY ({{template "tableAndPartitions" .}})) AS inserted,
-       wasted.work AS dead_work, (SELECT max(first) FROM heads) AS highest_head
+       wasted.work AS dead_work, (SELECT min(first) FROM heads) AS lowest_head, (SELECT max(first) FROM heads) AS highest_head,
+       ARRAY(SELECT first FROM heads UNION ALL SELECT number FROM queued
+             UNION ALL SELECT number FROM due WHERE since <= {{.UnsetUntil}}) AS undated,
+       ARRAY(SELECT number FROM due UNION ALL SELECT number FROM delayed) AS unsent
 FROM wasted;

@@ -791,6 +791,7 @@ LIMIT @limit::int8;
 -- Blocked rows keep their mark until they are claimed. If no retry and no FAILED row is left to block them, as after a replay,
 -- they count as eligible. dead_work is what the scans of delayed and FAILED rows have read in vain: a live row takes
 -- one entry of an index, and at most a fiftieth of a page.
+-- undated and unsent list the rows that were read, so that the relay can tell how long it has seen them wait.
 /* relayfleet:backlog */
 WITH heads AS MATERIALIZED (
     SELECT s.shard, h.number AS first, s.last
@@ -815,8 +816,8 @@ WITH heads AS MATERIALIZED (
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1000) AS q
         WHERE q.created <= statement_timestamp() LIMIT 1) AS c
 ), queued AS MATERIALIZED (
-    SELECT FROM heads AS s CROSS JOIN LATERAL (
-        SELECT
+    SELECT q.number FROM heads AS s CROSS JOIN LATERAL (
+        SELECT o."id"::int8 AS number
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
@@ -825,19 +826,19 @@ WITH heads AS MATERIALIZED (
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 10000) AS q
     LIMIT 10000
 ), due AS MATERIALIZED (
-    SELECT s.shard, d.since, d.created FROM generate_series(0::int8, 31) AS s (shard) CROSS JOIN LATERAL (
-        SELECT o."next_attempt_at" AS since, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created
+    SELECT s.shard, d.since, d.created, d.number FROM generate_series(0::int8, 31) AS s (shard) CROSS JOIN LATERAL (
+        SELECT o."next_attempt_at" AS since, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created, o."id"::int8 AS number
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" BETWEEN COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND statement_timestamp()
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 10000) AS d
     LIMIT 10000
 ), delayed AS MATERIALIZED (
-    SELECT o."next_attempt_at" AS due, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created
+    SELECT o."next_attempt_at" AS due, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created, o."id"::int8 AS number
     FROM ONLY "public"."outbox" AS o WHERE @listed_keys::int8[] IS NULL AND o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
     UNION ALL
     SELECT d.* FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
-        SELECT o."next_attempt_at", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END
+        SELECT o."next_attempt_at", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END, o."id"::int8
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
@@ -892,7 +893,10 @@ SELECT statement_timestamp() AS sampled_at,
        (SELECT count(*) FROM (SELECT shard FROM heads UNION SELECT shard FROM due) AS a) AS active_shards,
        (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
         WHERE s.relid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) AS inserted,
-       wasted.work AS dead_work, (SELECT max(first) FROM heads) AS highest_head
+       wasted.work AS dead_work, (SELECT min(first) FROM heads) AS lowest_head, (SELECT max(first) FROM heads) AS highest_head,
+       ARRAY(SELECT first FROM heads UNION ALL SELECT number FROM queued
+             UNION ALL SELECT number FROM due WHERE since <= '1970-01-02 00:00+00') AS undated,
+       ARRAY(SELECT number FROM due UNION ALL SELECT number FROM delayed) AS unsent
 FROM wasted;
 
 -- The size of the table with indexes and partitions, and how many more connections server, database and role allow.
@@ -998,11 +1002,11 @@ SELECT count(*) FROM (
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 100000) AS q
     UNION ALL
-    SELECT FROM (SELECT o."next_attempt_at" AS due, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created
+    SELECT FROM (SELECT o."next_attempt_at" AS due, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created, o."id"::int8 AS number
     FROM ONLY "public"."outbox" AS o WHERE @listed_keys::int8[] IS NULL AND o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
     UNION ALL
     SELECT d.* FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
-        SELECT o."next_attempt_at", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END
+        SELECT o."next_attempt_at", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END, o."id"::int8
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first

@@ -1,0 +1,48 @@
+package sqlstore
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// The application may fill created_at with local time, or leave it out. So a relay remembers since
+// when its samples have seen each waiting row, and reports no lower age than that. A row that is
+// new in a sample adds nothing, so a fleet that keeps up gets no age from this.
+
+// WaitingRows identifies the rows that a sample has read, each by a number that it keeps for life.
+type WaitingRows struct {
+	// Undated are the eligible rows without a due time, whose wait counts from their insert.
+	Undated []int64
+	// Unsent are the other unpublished rows. It may repeat those of Undated.
+	Unsent []int64
+}
+
+// sightings has the rows of the latest sample, so BacklogCap bounds its size.
+type sightings struct {
+	mu sync.Mutex
+	// firstSeen is on the relay's monotonic clock, because the database's clock can be set back.
+	firstSeen map[int64]time.Time
+}
+
+// RaiseAges raises the ages of a sample to the time for which the relay has seen its rows wait.
+func (s *Table) RaiseAges(b *event.Backlog, rows WaitingRows) {
+	s.sightings.mu.Lock()
+	defer s.sightings.mu.Unlock()
+	now, all := time.Now(), slices.Concat(rows.Undated, rows.Unsent)
+	firstSeen := make(map[int64]time.Time, len(all))
+	for i, row := range all {
+		since, isKnown := s.sightings.firstSeen[row]
+		if !isKnown {
+			since = now
+		}
+		firstSeen[row] = since
+		b.OldestUnsent = max(b.OldestUnsent, now.Sub(since))
+		if i < len(rows.Undated) {
+			b.OldestEligible = max(b.OldestEligible, now.Sub(since))
+		}
+	}
+	s.sightings.firstSeen = firstSeen
+}
