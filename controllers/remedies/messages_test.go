@@ -85,3 +85,13 @@ func TestRemediesByShard(t *testing.T) {
 }
 
 func byShard(o *v1alpha1.OutboxRelay) { o.Spec.Mapping.Preset = v1alpha1.PresetQueue }
+
+func TestFullDiskIsNamedInBothConditions(t *testing.T) {
+	t.Parallel()
+	spec, details := &v1alpha1.OutboxRelaySpec{}, []string{problem.DetailDiskFull}
+	require.Contains(t, Message(problem.Database.Row(problem.DatabaseFailed), spec, details), "disk is full")
+	_, message := NotPublishing(spec, report.Publishing{
+		Code: problem.RowsNotServed, Cause: problem.DatabaseFailed, Dependency: string(problem.Database), Details: details,
+	})
+	require.Contains(t, message, "enlarge it or free space")
+}

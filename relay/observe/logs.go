@@ -106,12 +106,18 @@ func countKinds(outcomes []event.Outcome) map[event.OutcomeKind]int {
 
 func logHealth(log *slog.Logger) pipeline.Observer {
 	var hasFailed sync.Map // by dependency; a circuit breaker also resets after its first check
+	var logged sync.Map    // the cause by dependency, until it recovers; Steady passes on each trip
 	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {
 		case pipeline.BreakerTripped:
 			hasFailed.Store(n.Dependency, true)
+			previous, _ := logged.Swap(n.Dependency, n.Cause)
+			if cause, ok := previous.(problem.Problem); ok && cause.Same(n.Cause) {
+				return
+			}
 			log.Warn("dependency failed, claiming stopped", "dependency", n.Dependency, "code", n.Cause.Code, "error", n.Err)
 		case pipeline.BreakerReset:
+			logged.Delete(n.Dependency)
 			if _, failed := hasFailed.Load(n.Dependency); !failed {
 				log.Info("dependency ready", "dependency", n.Dependency)
 				return

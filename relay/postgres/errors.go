@@ -30,7 +30,21 @@ func Classify(err error) *problem.Problem {
 	if code(err) == problem.TLSFailed {
 		return tlsProblem(err)
 	}
+	if isDiskFull(err) {
+		return &problem.Problem{
+			Code: problem.DatabaseFailed, Details: []string{problem.DetailDiskFull}, Overload: isOverload(err),
+			Err: fmt.Errorf("%w (%s)", err, problem.DiskFullAdvice),
+		}
+	}
 	return &problem.Problem{Code: code(err), Overload: isOverload(err), Err: err}
+}
+
+// isDiskFull knows a quota of the file system only by the C library's text, because PostgreSQL has
+// no code for EDQUOT.
+func isDiskFull(err error) bool {
+	const diskFull, internalError = "53100", "XX000"
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && (server.Code == diskFull || server.Code == internalError && strings.Contains(strings.ToLower(server.Message), "quota exceeded"))
 }
 
 func tlsProblem(err error) *problem.Problem {

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -132,4 +133,18 @@ func TestClassifyDetectsOverload(t *testing.T) {
 	for _, other := range []error{io.EOF, errors.New("no")} {
 		require.False(t, postgres.Classify(other).Overload, other)
 	}
+}
+
+func TestFullDiskIsNamedWithItsRemedyOnce(t *testing.T) {
+	t.Parallel()
+	for _, full := range []*pgconn.PgError{
+		{Code: "53100", Message: "could not extend file: No space left on device", Hint: "Check free disk space."},
+		{Code: "XX000", Message: "could not extend file: Disk quota exceeded"},
+	} {
+		p := postgres.Classify(postgres.Classify(full))
+		require.Equal(t, problem.DatabaseFailed, p.Code)
+		require.Equal(t, []string{problem.DetailDiskFull}, p.Details)
+		require.Equal(t, 1, strings.Count(p.Error(), problem.DiskFullAdvice))
+	}
+	require.Empty(t, postgres.Classify(&pgconn.PgError{Code: "XX000", Message: "cache lookup failed"}).Details)
 }

@@ -105,6 +105,10 @@ var (
 	})
 )
 
+// DiskFullAdvice is the same in the relay's log and in the operator's condition.
+const DiskFullAdvice = "the database's disk is full, or its quota is used up: enlarge it or free space, and keep the waiting rows; " +
+	"relays must write to the database in order to publish, and continue by themselves"
+
 // The problems of the database server.
 var (
 	DatabaseMissing = define("DatabaseMissing", Row{
@@ -129,10 +133,12 @@ var (
 	})
 	DatabaseFailed = define("DatabaseFailed", Row{
 		Dependency: Database, Severity: Blocking, Recovery: Outage,
-		Message: "the database refuses statements: see the logs of the relays and of the database",
-		Meaning: "The database refuses statements. As a finding of `schema check`, this code means that the CONNECTION LIMIT of the role or the database is below three.",
-		Action:  "Check the logs of relays and database for exhausted connections, a full disk or recovery.",
-		InRows:  "A CONNECTION LIMIT of two is enough.",
+		Message:  "the database refuses statements: see the logs of the relays and of the database",
+		Variants: []Variant{{DetailDiskFull, DiskFullAdvice}},
+		Meaning: "The database refuses statements, for example because its [disk is full](../operations/troubleshooting.md#the-disk-is-full). " +
+			"As a finding of `schema check`, this code means that the CONNECTION LIMIT of the role or the database is below three.",
+		Action: "Check the logs of relays and database for exhausted connections, a full disk or recovery.",
+		InRows: "A CONNECTION LIMIT of two is enough.",
 	})
 )
 

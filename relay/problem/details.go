@@ -37,6 +37,8 @@ const (
 	DetailConstraint = "constraint"
 	// DetailClock: the broker refuses the timestamps of records.
 	DetailClock = "clock"
+	// DetailDiskFull marks a DatabaseFailed whose cause is a full disk or a used-up quota.
+	DetailDiskFull = "diskFull"
 )
 
 // RefusedTimestamp explains DetailClock in logs, rows and conditions.

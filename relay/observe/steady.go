@@ -1,0 +1,87 @@
+package observe
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
+)
+
+// confirmRecoveryAfter is three times the longest wait of a circuit breaker, so a relay that still
+// fails does so within this time.
+const confirmRecoveryAfter = 15 * time.Second
+
+// Steady passes notices on, but withholds a recovery of the database that is not confirmed.
+//
+// The health check does not make every write that a batch needs. If such a write keeps failing,
+// the circuit breaker resets after each check and trips with the next batch, ten times a second.
+// So once a failure has come back, it counts as over only when a batch is recorded as published,
+// or when it has stayed away for confirmRecoveryAfter. Claims do not wait for that.
+func Steady(next pipeline.Observer) pipeline.Observer {
+	return (&steady{next: pipeline.Observers(next)}).observe
+}
+
+type steady struct {
+	next pipeline.Observer
+
+	mu sync.Mutex
+	// cause is the latest failure of the database. It is cleared when the recovery is confirmed.
+	cause problem.Problem
+	// resetAt is zero while the circuit breaker is tripped.
+	resetAt time.Time
+	// lastingSince is set while resets are withheld.
+	lastingSince time.Time
+}
+
+func (s *steady) observe(notice pipeline.Notice) {
+	if s.update(notice) {
+		s.next(notice)
+	}
+}
+
+// update passes on the database's trips and resets itself, so that the lock keeps them in order.
+func (s *steady) update(notice pipeline.Notice) (isOther bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.resetAt.IsZero() && (time.Since(s.resetAt) >= confirmRecoveryAfter || s.provesRecovery(notice)) {
+		if !s.lastingSince.IsZero() {
+			s.next(pipeline.BreakerReset{Dependency: pipeline.Database, Downtime: s.resetAt.Sub(s.lastingSince)})
+		}
+		s.cause, s.resetAt, s.lastingSince = problem.Problem{}, time.Time{}, time.Time{}
+	}
+	if n, ok := notice.(pipeline.BreakerTripped); ok && n.Dependency == pipeline.Database {
+		s.noteFailure(n.Cause)
+		s.next(notice)
+		return false
+	}
+	if n, ok := notice.(pipeline.BreakerReset); ok && n.Dependency == pipeline.Database {
+		s.resetAt = time.Now()
+		if s.lastingSince.IsZero() {
+			s.next(notice)
+		}
+		return false
+	}
+	return true
+}
+
+func (s *steady) noteFailure(cause problem.Problem) {
+	switch {
+	case cause.Code == problem.Unreachable: // The health check does prove a connection.
+		s.lastingSince = time.Time{}
+	case s.lastingSince.IsZero() && (isDiskFull(cause) || cause.Same(s.cause)):
+		s.lastingSince = time.Now()
+	}
+	s.cause, s.resetAt = cause, time.Time{}
+}
+
+// provesRecovery is false on a full disk, where a small batch can still fit into a page.
+func (s *steady) provesRecovery(notice pipeline.Notice) bool {
+	n, ok := notice.(pipeline.Settled)
+	return ok && n.Rows.Sent > 0 && !isDiskFull(s.cause)
+}
+
+func isDiskFull(cause problem.Problem) bool {
+	return slices.Contains(cause.Details, problem.DetailDiskFull)
+}
