@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
@@ -61,6 +62,12 @@ var produceErrors = map[errorMeaning][]*kerr.Error{
 	badRecordForNow: {kerr.UnsupportedForMessageFormat},
 }
 
+// sampleOfErrors keeps the quick run short. The full run has all codes.
+var sampleOfErrors = []*kerr.Error{
+	kerr.DuplicateSequenceNumber, kerr.NotEnoughReplicasAfterAppend, codeOfALaterKafka, kerr.NotEnoughReplicas,
+	kerr.InvalidProducerIDMapping, kerr.InvalidTimestamp, kerr.InvalidRecord,
+}
+
 // errorEffect is what becomes of one event. copies counts its records in the topic.
 type errorEffect struct {
 	outcome event.OutcomeKind
@@ -91,15 +98,16 @@ var errorEffects = map[errorMeaning]struct{ firstSend, withoutRetry, repeat, rep
 
 func TestEveryErrorOfAProduceResponse(t *testing.T) {
 	t.Parallel()
-	var codes sync.WaitGroup // The cases mostly wait for backoffs, so t.Parallel would run too few at once.
 	for meaning, list := range produceErrors {
 		for _, code := range list {
-			codes.Go(func() {
-				t.Run(code.Message, func(t *testing.T) { testProduceError(t, brokerAnswer{code, meaning}) })
-			})
+			if effort.Pick(slices.Contains(sampleOfErrors, code), true) {
+				t.Run(code.Message, func(t *testing.T) {
+					t.Parallel()
+					testProduceError(t, brokerAnswer{code, meaning})
+				})
+			}
 		}
 	}
-	codes.Wait()
 }
 
 func testProduceError(t *testing.T, answer brokerAnswer) {
@@ -131,11 +139,14 @@ func testProduceError(t *testing.T, answer brokerAnswer) {
 	})
 }
 
-func TestOtherErrorCodesMayFollowAnAppend(t *testing.T) {
+func TestOnlyListedErrorCodesProveThatNothingWasAppended(t *testing.T) {
 	isTested := map[int16]bool{}
-	for _, list := range produceErrors {
+	for meaning, list := range produceErrors {
 		for _, code := range list {
 			isTested[code.Code] = true
+			v := wire.Classify(sarama.KError(code.Code))
+			require.Equal(t, meaning == alreadyAppended || meaning == perhapsAppended, v.Class == wire.ClassMaybeAppended, code.Message)
+			require.Equal(t, meaning == producerRefused, v.NewProducerID, code.Message)
 		}
 	}
 	for code := int16(-10); code < 1000; code++ {
