@@ -242,7 +242,7 @@ type Backlog struct {
 	// OldestUnsent is the age, since its insert, of the oldest row that is
 	// neither SENT nor FAILED; 0 when there is none.
 	OldestUnsent time.Duration
-	// Eligible, InFlight, ExpiredLeases and Failed count rows.
+	// Eligible, InFlight, ExpiredLeases and Failed count rows. Rows that are Postponed count as eligible.
 	Eligible, InFlight, ExpiredLeases, Failed int
 	// Blocked counts due rows that are blocked by an earlier event of their key. They are not Eligible.
 	Blocked int

@@ -23,7 +23,7 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 			err = s.countBlocked(ctx, conn, stmts, &backlog, &waiting)
 		}
 		if err == nil {
-			s.RaiseAges(&backlog, waiting)
+			s.AddWaitingRows(&backlog, waiting)
 			s.ExplainBacklog(ctx, conn, stmts, &backlog, nil)
 		}
 		return err
@@ -52,7 +52,7 @@ func scanBacklog(row pgx.CollectableRow, waiting *sqlstore.WaitingRows) (event.B
 	err := sqlstore.ScanTargets{
 		"sampled_at": &b.SampledAt, "oldest_eligible": &eligible, "oldest_unsent": &unsent, "eligible": &b.Eligible,
 		"in_flight": &b.InFlight, "expired_leases": &b.ExpiredLeases, "failed": &b.Failed, "inserted": &b.Inserted,
-		"undated": &waiting.Undated, "unsent": &waiting.Unsent,
+		"undated": &waiting.Undated, "unsent": &waiting.Unsent, "postponed": &waiting.Postponed, "postponed_since": &waiting.PostponedSince,
 	}.Scan(row)
 	b.OldestEligible = sqlstore.Age(b.SampledAt, eligible)
 	b.OldestUnsent = sqlstore.Age(b.SampledAt, unsent)

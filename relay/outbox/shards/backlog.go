@@ -61,7 +61,7 @@ func (s *Store) sample(ctx context.Context, session *session) (found event.Backl
 			s.drawn.raiseAges(&found, extra.lowestHead, view.Highest())
 		}
 		if err == nil {
-			s.RaiseAges(&found, extra.waiting)
+			s.AddWaitingRows(&found, extra.waiting)
 			s.ExplainBacklog(ctx, conn, stmts, &found, args)
 		}
 		return err
@@ -84,6 +84,7 @@ func (e *sampleExtras) scanSample(result pgx.CollectableRow) (event.Backlog, err
 		"failed": &b.Failed, "active_shards": &b.ActiveKeys, "inserted": &b.Inserted,
 		"dead_work": &e.deadWork, "lowest_head": &e.lowestHead, "highest_head": &e.highestHead,
 		"undated": &e.waiting.Undated, "unsent": &e.waiting.Unsent,
+		"postponed": &e.waiting.Postponed, "postponed_since": &e.waiting.PostponedSince,
 	}.Scan(result)
 	b.OldestEligible, b.OldestUnsent = sqlstore.Age(b.SampledAt, eligible), sqlstore.Age(b.SampledAt, unsent)
 	return b, err

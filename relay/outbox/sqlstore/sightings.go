@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgtype"
+
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
@@ -18,6 +20,10 @@ type WaitingRows struct {
 	Undated []int64
 	// Unsent are the other unpublished rows. It may repeat those of Undated.
 	Unsent []int64
+	// Postponed are those of Unsent that are not due only because their partition or topic is out.
+	// PostponedSince is the earliest insert among such rows, also those that are due again.
+	Postponed      []int64
+	PostponedSince pgtype.Timestamptz
 }
 
 // sightings has the rows of the latest sample, so BacklogCap bounds its size.
@@ -27,11 +33,14 @@ type sightings struct {
 	firstSeen map[int64]time.Time
 }
 
-// RaiseAges raises the ages of a sample to the time for which the relay has seen its rows wait.
-func (s *Table) RaiseAges(b *event.Backlog, rows WaitingRows) {
+// AddWaitingRows raises the ages of a sample to the time for which the relay has seen its rows wait. It
+// adds the postponed rows to the eligible ones, so that an outage of one partition alerts like any other.
+func (s *Table) AddWaitingRows(b *event.Backlog, rows WaitingRows) {
+	b.Eligible = min(b.Eligible+len(rows.Postponed), b.Cap)
+	b.OldestEligible = max(b.OldestEligible, Age(b.SampledAt, rows.PostponedSince))
 	s.sightings.mu.Lock()
 	defer s.sightings.mu.Unlock()
-	now, all := time.Now(), slices.Concat(rows.Undated, rows.Unsent)
+	now, all := time.Now(), slices.Concat(rows.Undated, rows.Postponed, rows.Unsent)
 	firstSeen := make(map[int64]time.Time, len(all))
 	for i, row := range all {
 		since, isKnown := s.sightings.firstSeen[row]
@@ -40,7 +49,7 @@ func (s *Table) RaiseAges(b *event.Backlog, rows WaitingRows) {
 		}
 		firstSeen[row] = since
 		b.OldestUnsent = max(b.OldestUnsent, now.Sub(since))
-		if i < len(rows.Undated) {
+		if i < len(rows.Undated)+len(rows.Postponed) {
 			b.OldestEligible = max(b.OldestEligible, now.Sub(since))
 		}
 	}

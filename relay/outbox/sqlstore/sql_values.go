@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 )
@@ -93,7 +94,8 @@ func columnValues(m outbox.Mapping, shape outbox.Columns) Values {
 		"KeyText": keyText(m, shape), "RecordKey": recordKey(m, shape), "HeadersText": text(m.Headers), "TopicText": topicValue(m), "OwnTopic": ownTopic(m),
 		"CreatedOrNull": createdTime(m, shape), "JSONPayload": ifJSON(m.Payload, shape), "JSONHeaders": ifJSON(m.Headers, shape),
 		"HasCreated": m.CreatedAt != "", "UnsetUntil": unsetUntil,
-		"Payload": payload(m, shape), "ContentType": contentType(m, shape), "ExtraColumns": extraValues(m),
+		"IsPostponed": "starts_with(" + text(m.LastError) + ", " + postgres.Literal(event.Postponed) + ")",
+		"Payload":     payload(m, shape), "ContentType": contentType(m, shape), "ExtraColumns": extraValues(m),
 	}
 }
 

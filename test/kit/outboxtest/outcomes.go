@@ -27,6 +27,7 @@ var outcomes = []testCase{
 	{"a backlog that the sampled pages hold little of is counted", recount},
 	{"a release costs no attempt", release},
 	{"an outage of a topic costs no attempt", topicOutage},
+	{"postponed events stay in the backlog", postponedBacklog},
 	{"a repeated settle changes nothing", repeatedSettle},
 	{"an empty table gives an empty batch", emptyTable},
 	{"an outcome affects only its own event", selectiveOutcome},

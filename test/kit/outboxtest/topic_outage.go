@@ -2,6 +2,7 @@ package outboxtest
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -30,4 +31,19 @@ func topicOutage(t *testing.T, f fixture) {
 	}
 	f.Insert("a2")
 	r.Await("a1 a2")
+}
+
+func postponedBacklog(t *testing.T, f fixture) {
+	r := f.relay()
+	for payload, reason := range map[string]string{"a1": event.Postponed + "no leader", "b1": "refused"} {
+		f.Insert(payload)
+		b := r.Claim()
+		require.Equal(t, event.RowCounts{Retried: 1}, r.Settle(b, event.Settlement{Action: event.Retry, Delay: time.Hour, Reason: reason}))
+		r.Finish(b)
+	}
+	r.Backlog()
+	time.Sleep(10 * time.Millisecond)
+	backlog := r.Backlog()
+	require.Equal(t, 1, backlog.Eligible)
+	require.GreaterOrEqual(t, backlog.OldestEligible, 10*time.Millisecond)
 }

@@ -5,14 +5,15 @@
 /* relayfleet:backlog */
 WITH due AS MATERIALIZED (
     SELECT {{template "isClaimed" .}} AS claimed, {{.CreatedOrNull}} AS created,
-           {{template "dueAt" .}} AS since, {{template "idHash" .}} AS id
+           {{template "dueAt" .}} AS since, {{template "idHash" .}} AS id, {{.IsPostponed}} AS is_postponed
     FROM {{.Table}} AS o
     WHERE {{template "isQueued" .}}
       AND {{template "dueAt" .}} <= statement_timestamp()
     ORDER BY {{template "dueAt" .}}{{template "tieBreaker" .}}
     LIMIT {{.BacklogCap}}
 ), later AS MATERIALIZED (
-    SELECT {{template "isClaimed" .}} AS claimed, {{.CreatedOrNull}} AS created, {{template "idHash" .}} AS id
+    SELECT {{template "isClaimed" .}} AS claimed, {{.CreatedOrNull}} AS created, {{template "idHash" .}} AS id,
+           {{.IsPostponed}} AS is_postponed
     FROM {{.Table}} AS o
     WHERE {{template "isQueued" .}}
       AND {{template "dueAt" .}} > statement_timestamp()
@@ -35,6 +36,8 @@ SELECT statement_timestamp() AS sampled_at,
              (SELECT min({{template "waitingSince" .}}) FROM due WHERE created > statement_timestamp())) AS oldest_unsent,
        ARRAY(SELECT id FROM due WHERE since <= {{.UnsetUntil}}) AS undated,
        ARRAY(SELECT id FROM due UNION ALL SELECT id FROM later UNION ALL SELECT id FROM poison) AS unsent,
+       ARRAY(SELECT id FROM later WHERE is_postponed AND NOT claimed) AS postponed,
+       LEAST((SELECT min(created) FROM due WHERE is_postponed), (SELECT min(created) FROM later WHERE is_postponed)) AS postponed_since,
        LEAST((SELECT count(*) FROM due) + (SELECT count(*) FROM poison WHERE expired), {{.BacklogCap}}) AS eligible,
        LEAST((SELECT count(*) FROM later WHERE claimed) + (SELECT count(*) FROM poison WHERE NOT expired), {{.BacklogCap}}) AS in_flight,
        LEAST((SELECT count(*) FROM due WHERE claimed) + (SELECT count(*) FROM poison WHERE expired), {{.BacklogCap}}) AS expired_leases,

@@ -83,5 +83,5 @@ SELECT FROM {{.Table}} AS o
 
 -- What the backlog counts as eligible or blocked.
 {{define "isEligibleOrBlocked" -}}
-{{template "isUnresolved" .}} AND {{template "dueAt" .}} <= statement_timestamp()
+{{template "isUnresolved" .}} AND ({{template "dueAt" .}} <= statement_timestamp() OR {{.IsPostponed}})
 {{- end}}

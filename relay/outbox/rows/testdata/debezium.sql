@@ -31,7 +31,7 @@ LEFT JOIN (
 /* relayfleet:backlog */
 WITH due AS MATERIALIZED (
     SELECT o."status" = 'INPROGRESS' AS claimed, NULL::timestamptz AS created,
-           (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since, hashtextextended(concat(o."id"), 0) AS id
+           (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since, hashtextextended(concat(o."id"), 0) AS id, starts_with(o."last_error"::text, 'postponed: ') AS is_postponed
     FROM ONLY "public"."outboxevent" AS o
     WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
       AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
@@ -39,7 +39,8 @@ WITH due AS MATERIALIZED (
     ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."seq"
     LIMIT 10000
 ), later AS MATERIALIZED (
-    SELECT o."status" = 'INPROGRESS' AS claimed, NULL::timestamptz AS created, hashtextextended(concat(o."id"), 0) AS id
+    SELECT o."status" = 'INPROGRESS' AS claimed, NULL::timestamptz AS created, hashtextextended(concat(o."id"), 0) AS id,
+           starts_with(o."last_error"::text, 'postponed: ') AS is_postponed
     FROM ONLY "public"."outboxevent" AS o
     WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
       AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
@@ -64,6 +65,8 @@ SELECT statement_timestamp() AS sampled_at,
              (SELECT min(CASE WHEN since > '1970-01-02 00:00+00' THEN since ELSE created END) FROM due WHERE created > statement_timestamp())) AS oldest_unsent,
        ARRAY(SELECT id FROM due WHERE since <= '1970-01-02 00:00+00') AS undated,
        ARRAY(SELECT id FROM due UNION ALL SELECT id FROM later UNION ALL SELECT id FROM poison) AS unsent,
+       ARRAY(SELECT id FROM later WHERE is_postponed AND NOT claimed) AS postponed,
+       LEAST((SELECT min(created) FROM due WHERE is_postponed), (SELECT min(created) FROM later WHERE is_postponed)) AS postponed_since,
        LEAST((SELECT count(*) FROM due) + (SELECT count(*) FROM poison WHERE expired), 10000) AS eligible,
        LEAST((SELECT count(*) FROM later WHERE claimed) + (SELECT count(*) FROM poison WHERE NOT expired), 10000) AS in_flight,
        LEAST((SELECT count(*) FROM due WHERE claimed) + (SELECT count(*) FROM poison WHERE expired), 10000) AS expired_leases,
@@ -104,7 +107,7 @@ WITH sample AS MATERIALIZED (
 SELECT count(*) AS found, count(*) FILTER (WHERE o.ctid::text LIKE '%,1)') AS pages,
        (count(*) * 100 / (SELECT percent FROM sample))::int8 AS estimate
 FROM ONLY "public"."outboxevent" AS o TABLESAMPLE SYSTEM ((SELECT percent FROM sample)) REPEATABLE (0)
-WHERE o."status" = ANY ('{"READY","INPROGRESS"}') AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp();
+WHERE o."status" = ANY ('{"READY","INPROGRESS"}') AND ((CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp() OR starts_with(o."last_error"::text, 'postponed: '));
 
 /* relayfleet:backlog_recount */
 SELECT count(*) FROM (

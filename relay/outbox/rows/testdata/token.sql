@@ -32,7 +32,7 @@ LEFT JOIN (
 /* relayfleet:backlog */
 WITH due AS MATERIALIZED (
     SELECT o."claim_token" IS NOT NULL AS claimed, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created,
-           (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) AS since, hashtextextended(concat(o."event_id"), 0) AS id
+           (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) AS since, hashtextextended(concat(o."event_id"), 0) AS id, starts_with(o."last_error"::text, 'postponed: ') AS is_postponed
     FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" = ANY ('{"PENDING"}')
       AND (o."claim_token" IS NULL OR o."attempts" < 2)
@@ -40,7 +40,8 @@ WITH due AS MATERIALIZED (
     ORDER BY (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
     LIMIT 10000
 ), later AS MATERIALIZED (
-    SELECT o."claim_token" IS NOT NULL AS claimed, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created, hashtextextended(concat(o."event_id"), 0) AS id
+    SELECT o."claim_token" IS NOT NULL AS claimed, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created, hashtextextended(concat(o."event_id"), 0) AS id,
+           starts_with(o."last_error"::text, 'postponed: ') AS is_postponed
     FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" = ANY ('{"PENDING"}')
       AND (o."claim_token" IS NULL OR o."attempts" < 2)
@@ -65,6 +66,8 @@ SELECT statement_timestamp() AS sampled_at,
              (SELECT min(CASE WHEN since > '1970-01-02 00:00+00' THEN since ELSE created END) FROM due WHERE created > statement_timestamp())) AS oldest_unsent,
        ARRAY(SELECT id FROM due WHERE since <= '1970-01-02 00:00+00') AS undated,
        ARRAY(SELECT id FROM due UNION ALL SELECT id FROM later UNION ALL SELECT id FROM poison) AS unsent,
+       ARRAY(SELECT id FROM later WHERE is_postponed AND NOT claimed) AS postponed,
+       LEAST((SELECT min(created) FROM due WHERE is_postponed), (SELECT min(created) FROM later WHERE is_postponed)) AS postponed_since,
        LEAST((SELECT count(*) FROM due) + (SELECT count(*) FROM poison WHERE expired), 10000) AS eligible,
        LEAST((SELECT count(*) FROM later WHERE claimed) + (SELECT count(*) FROM poison WHERE NOT expired), 10000) AS in_flight,
        LEAST((SELECT count(*) FROM due WHERE claimed) + (SELECT count(*) FROM poison WHERE expired), 10000) AS expired_leases,
@@ -105,7 +108,7 @@ WITH sample AS MATERIALIZED (
 SELECT count(*) AS found, count(*) FILTER (WHERE o.ctid::text LIKE '%,1)') AS pages,
        (count(*) * 100 / (SELECT percent FROM sample))::int8 AS estimate
 FROM ONLY "public"."delivery_outbox" AS o TABLESAMPLE SYSTEM ((SELECT percent FROM sample)) REPEATABLE (0)
-WHERE o."status" = ANY ('{"PENDING"}') AND (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp();
+WHERE o."status" = ANY ('{"PENDING"}') AND ((CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp() OR starts_with(o."last_error"::text, 'postponed: '));
 
 /* relayfleet:backlog_recount */
 SELECT count(*) FROM (

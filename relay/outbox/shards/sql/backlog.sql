@@ -62,5 +62,7 @@ SELECT statement_timestamp() AS sampled_at,
        wasted.work AS dead_work, (SELECT min(first) FROM heads) AS lowest_head, (SELECT max(first) FROM heads) AS highest_head,
        ARRAY(SELECT first FROM heads UNION ALL SELECT number FROM queued
              UNION ALL SELECT number FROM due WHERE since <= {{.UnsetUntil}}) AS undated,
-       ARRAY(SELECT number FROM due UNION ALL SELECT number FROM delayed) AS unsent
+       ARRAY(SELECT number FROM due UNION ALL SELECT number FROM delayed) AS unsent,
+       ARRAY(SELECT number FROM delayed WHERE is_postponed AND due > statement_timestamp() AND due < 'infinity') AS postponed,
+       (SELECT min(created) FROM delayed WHERE is_postponed AND due < 'infinity') AS postponed_since
 FROM wasted;

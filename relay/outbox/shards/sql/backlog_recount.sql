@@ -7,6 +7,6 @@ SELECT count(*) FROM (
         {{template "fromQueuedRows" .}} LIMIT {{.Limit}}) AS q
     UNION ALL
     SELECT FROM ({{template "allDelayedRows" .}}) AS d
-    WHERE (d.due <= statement_timestamp() OR d.due = 'infinity') IS TRUE
+    WHERE (d.due <= statement_timestamp() OR d.due = 'infinity' OR d.is_postponed) IS TRUE
     LIMIT {{.Limit}}
 ) AS counted;

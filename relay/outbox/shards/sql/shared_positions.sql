@@ -15,11 +15,11 @@ SELECT key_hash, LEAST(min(number), @unlisted_from::int8, (@listed_firsts::int8[
 
 -- The delayed, the blocked and the FAILED rows of the whole table: from an index, or key by key if the keys are listed.
 {{define "allDelayedRows" -}}
-SELECT o.{{.NextAttemptAt}} AS due, {{.CreatedOrNull}} AS created, o.{{.Order}}::int8 AS number
+SELECT o.{{.NextAttemptAt}} AS due, {{.CreatedOrNull}} AS created, o.{{.Order}}::int8 AS number, {{.IsPostponed}} AS is_postponed
     FROM {{.Table}} AS o WHERE @listed_keys::int8[] IS NULL AND {{template "isDelayed" .}}
     UNION ALL
     SELECT d.* FROM {{template "listedKeys" .}} CROSS JOIN LATERAL (
-        SELECT o.{{.NextAttemptAt}}, {{.CreatedOrNull}}, o.{{.Order}}::int8
+        SELECT o.{{.NextAttemptAt}}, {{.CreatedOrNull}}, o.{{.Order}}::int8, {{.IsPostponed}}
         {{template "fromDelayedRows" .}}) AS d
 {{- end}}
 

@@ -83,7 +83,7 @@ SELECT FROM {{.Table}} AS o
 -- What the backlog counts as eligible or blocked.
 {{define "isEligibleOrBlocked" -}}
 o.{{.FailedAt}} IS NULL AND o.{{.IsUnsent}}{{template "andInFilter" .}}
-      AND (o.{{.NextAttemptAt}} > statement_timestamp() AND o.{{.NextAttemptAt}} < 'infinity') IS NOT TRUE
+      AND ((o.{{.NextAttemptAt}} > statement_timestamp() AND o.{{.NextAttemptAt}} < 'infinity') IS NOT TRUE OR {{.IsPostponed}})
 {{- end}}
 
 -- The rows that a claim of the given shards may list, for unreadable_find.sql.

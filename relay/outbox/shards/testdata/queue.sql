@@ -834,11 +834,11 @@ WITH heads AS MATERIALIZED (
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 10000) AS d
     LIMIT 10000
 ), delayed AS MATERIALIZED (
-    SELECT o."next_attempt_at" AS due, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created, o."id"::int8 AS number
+    SELECT o."next_attempt_at" AS due, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created, o."id"::int8 AS number, starts_with(o."last_error"::text, 'postponed: ') AS is_postponed
     FROM ONLY "public"."outbox" AS o WHERE @listed_keys::int8[] IS NULL AND o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
     UNION ALL
     SELECT d.* FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
-        SELECT o."next_attempt_at", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END, o."id"::int8
+        SELECT o."next_attempt_at", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END, o."id"::int8, starts_with(o."last_error"::text, 'postponed: ')
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
@@ -896,7 +896,9 @@ SELECT statement_timestamp() AS sampled_at,
        wasted.work AS dead_work, (SELECT min(first) FROM heads) AS lowest_head, (SELECT max(first) FROM heads) AS highest_head,
        ARRAY(SELECT first FROM heads UNION ALL SELECT number FROM queued
              UNION ALL SELECT number FROM due WHERE since <= '1970-01-02 00:00+00') AS undated,
-       ARRAY(SELECT number FROM due UNION ALL SELECT number FROM delayed) AS unsent
+       ARRAY(SELECT number FROM due UNION ALL SELECT number FROM delayed) AS unsent,
+       ARRAY(SELECT number FROM delayed WHERE is_postponed AND due > statement_timestamp() AND due < 'infinity') AS postponed,
+       (SELECT min(created) FROM delayed WHERE is_postponed AND due < 'infinity') AS postponed_since
 FROM wasted;
 
 -- The size of the table with indexes and partitions, and how many more connections server, database and role allow.
@@ -987,7 +989,7 @@ SELECT count(*) AS found, count(*) FILTER (WHERE o.ctid::text LIKE '%,1)') AS pa
        (count(*) * 100 / (SELECT percent FROM sample))::int8 AS estimate
 FROM ONLY "public"."outbox" AS o TABLESAMPLE SYSTEM ((SELECT percent FROM sample)) REPEATABLE (0)
 WHERE o."failed_at" IS NULL AND o."sent_at" IS NULL
-      AND (o."next_attempt_at" > statement_timestamp() AND o."next_attempt_at" < 'infinity') IS NOT TRUE;
+      AND ((o."next_attempt_at" > statement_timestamp() AND o."next_attempt_at" < 'infinity') IS NOT TRUE OR starts_with(o."last_error"::text, 'postponed: '));
 
 -- Counts the eligible and blocked rows further than backlog.sql does.
 /* relayfleet:backlog_recount */
@@ -1002,16 +1004,16 @@ SELECT count(*) FROM (
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 100000) AS q
     UNION ALL
-    SELECT FROM (SELECT o."next_attempt_at" AS due, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created, o."id"::int8 AS number
+    SELECT FROM (SELECT o."next_attempt_at" AS due, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created, o."id"::int8 AS number, starts_with(o."last_error"::text, 'postponed: ') AS is_postponed
     FROM ONLY "public"."outbox" AS o WHERE @listed_keys::int8[] IS NULL AND o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
     UNION ALL
     SELECT d.* FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
-        SELECT o."next_attempt_at", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END, o."id"::int8
+        SELECT o."next_attempt_at", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END, o."id"::int8, starts_with(o."last_error"::text, 'postponed: ')
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id") AS d) AS d
-    WHERE (d.due <= statement_timestamp() OR d.due = 'infinity') IS TRUE
+    WHERE (d.due <= statement_timestamp() OR d.due = 'infinity' OR d.is_postponed) IS TRUE
     LIMIT 100000
 ) AS counted;
 
