@@ -88,7 +88,7 @@ linters:
               desc: hack has development commands; what tests share is under test
         event:
           list-mode: strict
-          files: ["**/relay/event/*.go", "**/relay/job/*.go", "**/relay/limit/*.go", "!$test"]
+          files: ["**/relay/address/*.go", "**/relay/event/*.go", "**/relay/job/*.go", "**/relay/limit/*.go", "!$test"]
           allow: ["$gostd"]
         reports:
           list-mode: strict
@@ -126,6 +126,7 @@ linters:
             - $gostd
             - github.com/DataDog/datadog-agent/pkg/template/text
             - github.com/jackc/pgx
+            - github.com/relayfleet/relayfleet/relay/address
             - github.com/relayfleet/relayfleet/relay/job
             - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/secret
@@ -185,6 +186,7 @@ linters:
             - github.com/pierrec/lz4/v4
             - github.com/rcrowley/go-metrics
             - github.com/xdg-go/scram
+            - github.com/relayfleet/relayfleet/relay/address
             - github.com/relayfleet/relayfleet/relay/event
             - github.com/relayfleet/relayfleet/relay/publish/wire
             - github.com/relayfleet/relayfleet/relay/problem

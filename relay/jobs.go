@@ -31,20 +31,6 @@ func (r *Relay) jobsUntilLastSettle() []job.Job {
 	return []job.Job{r.keepShards, r.countShards, r.keepWakeUpLock, r.exportSpans}
 }
 
-const reloadCredentialsEvery = 5 * time.Second
-
-// reloadCredentials follows rotations. If new credentials fail, the old ones stay in use.
-func (r *Relay) reloadCredentials(ctx context.Context) {
-	for job.Sleep(ctx, reloadCredentialsEvery) == nil {
-		if err := r.db.Refresh(ctx); err != nil && ctx.Err() == nil {
-			job.LogFailure(r.log, "reload credentials of the database", err)
-		}
-		if err := r.producers[0].Credentials().Refresh(ctx); err != nil && ctx.Err() == nil {
-			job.LogFailure(r.log, "reload credentials of the broker", err)
-		}
-	}
-}
-
 func (r *Relay) listen(ctx context.Context) {
 	if r.listener != nil && r.WaitForDatabase(ctx) == nil {
 		r.listener.Run(ctx)

@@ -92,7 +92,7 @@ func Open(s settings.Settings, options Options) (*Relay, error) {
 	r := &Relay{settings: s, log: log, auditor: audit.New(s.Lease(), log), tableChanged: make(chan struct{}, 1)}
 	r.observe = pipeline.Observers(observe.Steady(options.Observer), r.auditor.Observe, r.countInDoubt, r.checkSchemaAfterAudit, r.notePublished)
 	database := databaseConfig(s, options.Name)
-	database.HasOwnershipSession = true
+	database.HasOwnershipSession, database.Log = true, log
 	var err error
 	r.db, err = postgres.Open(database)
 	if err != nil {
@@ -131,6 +131,7 @@ func (r *Relay) openProducers(c publish.Config) (err error) {
 	})
 	r.limits = publish.NewClusterState(c.Topic, r.settings.Retry.MaxBackoff())
 	c.Cluster = r.limits
+	c.Log = r.log
 	if c.Credentials, err = publish.NewCredentials(c); err != nil {
 		return err
 	}
@@ -199,7 +200,7 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		Log:      r.log,
 	}
 	for _, p := range r.producers[:r.workers()] {
-		c.Publishers = append(c.Publishers, p)
+		c.Publishers = append(c.Publishers, publish.NewWorker(p, r.producers))
 	}
 	if encode.IsNeeded(s) {
 		c.NewEncoder = func() pipeline.Encoder { return encode.New(s, r.registry) }

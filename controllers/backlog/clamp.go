@@ -1,6 +1,7 @@
 package backlog
 
 import (
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -34,6 +35,10 @@ func clamp(r report.Report) report.Report {
 	}
 	if r.SchemaRegistry != nil {
 		r.SchemaRegistry = new(clampHealth(*r.SchemaRegistry))
+	}
+	r.RefusedCredentials = maps.Clone(r.RefusedCredentials) // Its keys are only looked up.
+	for of, h := range r.RefusedCredentials {
+		r.RefusedCredentials[of] = clampHealth(h)
 	}
 	r.Publishing.Details = ClampDetails(r.Publishing.Details) // Its codes are only looked up.
 	r.Rates = clampRates(r.Rates)

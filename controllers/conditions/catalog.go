@@ -115,6 +115,7 @@ var Catalog = []Condition{
 		Summary: "False as soon as one relay reports a database problem. The message says if only some relays are affected.",
 		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can use the database.", ""},
+			refusedCredentials(ReasonDatabaseCredentialsRefused),
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
 		}, reasonsOf(append(problem.Database.Rows(), problem.Unknown))...),
 	},
@@ -163,6 +164,7 @@ var Catalog = []Condition{
 			"A wrong topic stays named for up to `retry.maxBackoffSeconds` after its last row has gone.",
 		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can publish.", ""},
+			refusedCredentials(ReasonBrokerCredentialsRefused),
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
 			{ReasonTopicUnavailable, "True", "A warning: rows name a topic that is missing or forbidden. They are retried, and other topics flow.", topicAction},
 			{ReasonTopicUnavailable, "False", "The named topics or partitions take no records. One of them is `spec.topic` or has an outage, or no other topic flows.", topicAction},
@@ -174,6 +176,7 @@ var Catalog = []Condition{
 			"Other events wait, and new relays do not become ready.",
 		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can read schemas.", ""},
+			refusedCredentials(ReasonRegistryCredentialsRefused),
 			{
 				ReasonVersionNotPinned, "True", "A warning: with `avroInput: Binary`, a new version would make consumers misread the events of the old one.",
 				"[Pin the version](../guides/schema-registry.md#change-a-schema) that the application writes.",
@@ -324,6 +327,7 @@ var Catalog = []Condition{
 			"so it changes only when events have a sampled trace context.",
 		Reasons: append([]Reason{
 			{ReasonExported, "True", "The collector accepts spans.", ""},
+			refusedCredentials(ReasonCollectorCredentialsRefused),
 			{ReasonNotReported, "Unknown", "No relay has exported a span yet.", ""},
 		}, reasonsOf(problem.Collector.Rows())...),
 	},
@@ -359,6 +363,13 @@ var ReplayReasons = append([]Reason{
 	{ReasonSettingsInvalid, "False", "Stalled: the spec results in invalid settings.", "See [Stalled](#stalled)."},
 	{ReasonUndecodable, "False", "Stalled: the replay or its OutboxRelay cannot be decoded.", "See [Stalled](#stalled)."},
 }, reasonsOf(append(problem.Replay.Rows(), problem.Unknown))...)
+
+func refusedCredentials(reason string) Reason {
+	return Reason{
+		reason, "True", "A warning: the credentials in the Secret are missing, malformed or refused. Running relays continue with their previous login, which a restart loses.",
+		"Correct what the message names, or finish the [rotation](security.md#credentials) at the server. Do not restart the relays until the warning has gone.",
+	}
+}
 
 func reasonOf(row problem.Row, status metav1.ConditionStatus) Reason {
 	return Reason{row.Reason, status, row.LinkedMeaning(), row.Action}

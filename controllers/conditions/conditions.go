@@ -46,7 +46,10 @@ func IsUnhealthy(c *metav1.Condition) bool {
 // IsWarning is true for a condition that has its healthy status, and a reason that still needs the user's attention.
 func IsWarning(c *metav1.Condition) bool {
 	return c != nil && c.Status == metav1.ConditionTrue &&
-		slices.Contains([]string{ReasonRivalWaiting, ReasonDestinationUnprotected, ReasonTopicUnavailable, ReasonVersionNotPinned}, c.Reason)
+		slices.Contains([]string{
+			ReasonRivalWaiting, ReasonDestinationUnprotected, ReasonTopicUnavailable, ReasonVersionNotPinned,
+			ReasonDatabaseCredentialsRefused, ReasonBrokerCredentialsRefused, ReasonRegistryCredentialsRefused, ReasonCollectorCredentialsRefused,
+		}, c.Reason)
 }
 
 // Action says what to do about a reason. Where a condition only repeats the reason of another, it is that one's action.

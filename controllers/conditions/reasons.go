@@ -64,6 +64,14 @@ var (
 	ReasonWithinTarget           = declare("WithinTarget")
 )
 
+// The warnings of credentials that fail. Each dependency has its own, because the views list a reason once.
+var (
+	ReasonDatabaseCredentialsRefused  = declare("DatabaseCredentialsRefused")
+	ReasonBrokerCredentialsRefused    = declare("BrokerCredentialsRefused")
+	ReasonRegistryCredentialsRefused  = declare("RegistryCredentialsRefused")
+	ReasonCollectorCredentialsRefused = declare("CollectorCredentialsRefused")
+)
+
 // Reasons that only an OutboxReplay has.
 var (
 	ReasonCounting         = declare("Counting")

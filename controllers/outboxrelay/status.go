@@ -71,6 +71,7 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 		s.setKeyOrderKept,
 		s.setNotificationsHeard,
 		s.setSpansExported,
+		s.warnOfRefusedCredentials,
 		s.setAvailable,
 		s.setStalled,
 		s.setReconciling,

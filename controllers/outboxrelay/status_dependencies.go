@@ -122,7 +122,8 @@ func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
 func (s *relayScope) trackFlow(status *v1alpha1.OutboxRelayStatus) (flows bool) {
 	sample, _ := s.observation.Newest()
 	inserted, isPublishing := sample.Backlog.Inserted, s.observation.Rates().Published > 0
-	hasFlowed := conditions.IsWarning(meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBrokerReachable))
+	broker := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBrokerReachable)
+	hasFlowed := conditions.IsWarning(broker) && broker.Reason == conditions.ReasonTopicUnavailable
 	if inserted == nil {
 		return isPublishing || hasFlowed
 	}

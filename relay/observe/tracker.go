@@ -33,6 +33,7 @@ type Tracker struct {
 		partitions     int
 		refusingTopics []report.RefusingTopic
 		collector      problem.Code
+		credentials    map[report.Credentials]health
 		// listenErr is meaningful once listens is set.
 		listens       bool
 		listenErr     error
@@ -65,6 +66,7 @@ func NewTracker(r report.Report, batchSize int) *Tracker {
 	r.Version = report.Version
 	t := &Tracker{identity: r, batchSize: batchSize}
 	t.mu.publishing.Code = problem.Unchecked
+	t.mu.credentials = map[report.Credentials]health{}
 	for _, h := range []*health{&t.mu.database, &t.mu.schema, &t.mu.table, &t.mu.broker} {
 		h.set(problem.Problem{Code: problem.Unchecked})
 	}
@@ -106,6 +108,8 @@ func (t *Tracker) updateState(notice pipeline.Notice) {
 		t.mu.refusingTopics = reportedTopics(n.Topics)
 	case pipeline.CollectorJudged:
 		t.mu.collector = n.Code
+	case pipeline.CredentialsChecked:
+		t.mu.credentials[n.Of] = health{n.Cause, time.Now()}
 	case pipeline.SchemaChecked:
 		t.mu.findings = n.Warnings
 	}
@@ -227,6 +231,7 @@ func (t *Tracker) Report() report.Report {
 	if t.mu.registry != nil {
 		r.SchemaRegistry = new(t.mu.registry.report())
 	}
+	r.RefusedCredentials = t.refusedCredentials()
 	copyOwnershipError(&r)
 	r.State = t.state()
 	r.Backlog = t.backlog()
@@ -242,6 +247,19 @@ func (t *Tracker) Report() report.Report {
 	r.RateLimitedMillis = milliseconds(minute.rateLimited)
 	r.ThrottledMillis, r.RefusingTopics = milliseconds(minute.throttled), t.mu.refusingTopics
 	return r
+}
+
+func (t *Tracker) refusedCredentials() (refused map[report.Credentials]report.Health) {
+	for of, h := range t.mu.credentials {
+		if h.cause.Code == problem.OK {
+			continue
+		}
+		if refused == nil {
+			refused = map[report.Credentials]report.Health{}
+		}
+		refused[of] = h.report()
+	}
+	return refused
 }
 
 // copyOwnershipError reports an error of the ownership session for the database or the schema. Without ownership

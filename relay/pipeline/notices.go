@@ -129,6 +129,11 @@ type (
 	SpansCounted struct{ Exported, Dropped int }
 	// CollectorJudged carries OK, or the problem that the latest exports of spans show.
 	CollectorJudged struct{ Code problem.Code }
+	// CredentialsChecked carries OK, or the reason why a relay that starts could not log in. It follows each change.
+	CredentialsChecked struct {
+		Of    report.Credentials
+		Cause problem.Problem
+	}
 	// ProcessPaused carries the longest pause of the process in the last second, normally close to 0.
 	ProcessPaused struct{ Duration time.Duration }
 )
@@ -177,4 +182,5 @@ func (RegistryChanged) isNotice()      {}
 func (EarlierVersionUsed) isNotice()   {}
 func (SpansCounted) isNotice()         {}
 func (CollectorJudged) isNotice()      {}
+func (CredentialsChecked) isNotice()   {}
 func (ProcessPaused) isNotice()        {}

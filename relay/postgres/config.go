@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"errors"
+	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -28,6 +29,8 @@ type Config struct {
 	MaxAnswerBytes int
 	// ByShard changes the advice about a pooler in transaction mode, which claims by shard cannot use.
 	ByShard bool
+	// Log is told of silent addresses and refused connections. Unset, it is the default logger.
+	Log *slog.Logger
 
 	// distance is shared by the connections of one DB.
 	distance *distance
@@ -45,6 +48,7 @@ const connectTimeout = 5 * time.Second
 func (c Config) withDefaults() Config {
 	c.Database = c.WithDefaults()
 	c.ApplicationName = cmp.Or(c.ApplicationName, "relayfleet")
+	c.Log = cmp.Or(c.Log, slog.Default())
 	c.MaxConnections = cmp.Or(c.MaxConnections, 8)
 	c.StatementTimeout = cmp.Or(c.StatementTimeout, 5*time.Second)
 	c.LockTimeout = cmp.Or(c.LockTimeout, 2*time.Second)

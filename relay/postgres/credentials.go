@@ -30,11 +30,14 @@ type login struct {
 
 // Refresh reloads the credential files and renews cloud credentials; call it every few seconds. If changed credentials work, existing
 // connections are closed as they become idle. Otherwise it returns the error and keeps the current credentials.
-// Unchanged files cause no connection, so nil does not mean that the database is reachable.
+// Unchanged files cause no connection unless the server has refused them, so nil does not mean that the database is reachable.
 func (db *DB) Refresh(ctx context.Context) error {
 	err := cmp.Or(secretProblem(db.config.cloud.Renew(ctx)), db.reloadCredentials(ctx))
 	if db.hasReplacedCredentials.Swap(false) {
 		db.pool.Reset()
+	}
+	if err == nil {
+		err = db.retestRefusedLogin(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("refresh credentials: %w", err)
@@ -44,6 +47,9 @@ func (db *DB) Refresh(ctx context.Context) error {
 
 // beforeConnect gives a new connection the newest credentials that have worked.
 func (db *DB) beforeConnect(ctx context.Context, connection *pgx.ConnConfig) error {
+	if ctx.Value(openOnlyKey{}) != nil {
+		return errNoneIdle
+	}
 	err := db.reloadCredentials(ctx)
 	use := db.rotation.InUse()
 	if use == nil {
@@ -54,7 +60,16 @@ func (db *DB) beforeConnect(ctx context.Context, connection *pgx.ConnConfig) err
 	}
 	*connection = *use.config.Copy()
 	guardCancels(&connection.Config)
-	return db.config.signLogin(ctx, &connection.Config)
+	return db.config.prepareAttempt(ctx, &connection.Config)
+}
+
+// prepareAttempt completes a copy of the configuration for one connection.
+func (c Config) prepareAttempt(ctx context.Context, connection *pgconn.Config) error {
+	if err := c.signLogin(ctx, connection); err != nil {
+		return err
+	}
+	c.orderAddresses(ctx, connection)
+	return nil
 }
 
 // reloadCredentials switches to the credentials in the files if they have changed and work. Files that have failed are parsed
@@ -84,7 +99,7 @@ func (db *DB) reloadCredentials(ctx context.Context) error {
 
 func (db *DB) testConnection(ctx context.Context, connection *pgx.ConnConfig) error {
 	connection = connection.Copy()
-	if err := db.config.signLogin(ctx, &connection.Config); err != nil {
+	if err := db.config.prepareAttempt(ctx, &connection.Config); err != nil {
 		return err
 	}
 	conn, err := pgx.ConnectConfig(ctx, connection)

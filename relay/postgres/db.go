@@ -31,6 +31,9 @@ type DB struct {
 	latestError atomic.Pointer[pgconn.PgError]
 	// commitWaits: a commit that Flush has given up on was waiting for a synchronous standby.
 	commitWaits atomic.Bool
+	// open counts the pool's connections. refusal is nil unless the last attempt to add one has failed.
+	open    atomic.Int32
+	refusal atomic.Pointer[refusal]
 
 	// rotation has the credentials in use, which any connection attempt may replace.
 	rotation secret.Rotation[credentials, login]
@@ -61,7 +64,7 @@ func Open(config Config) (*DB, error) {
 	parsed.MaxConns = config.MaxConnections
 	parsed.BeforeConnect = db.beforeConnect
 	parsed.PrepareConn = isUsable
-	parsed.BeforeClose = func(conn *pgx.Conn) { Release(context.Background(), conn) }
+	db.countConnections(parsed)
 	parsed.PingTimeout = config.StatementTimeout
 	parsed.MaxConnLifetimeJitter = time.Minute
 	closeSpareConnections(parsed)
@@ -74,7 +77,7 @@ func Open(config Config) (*DB, error) {
 // Close waits for running statements and closes all connections.
 func (db *DB) Close() { db.pool.Close() }
 
-// Pool returns the connection pool.
+// Pool returns the connection pool. A running relay uses Acquire, which outlasts a refused connection.
 func (db *DB) Pool() *pgxpool.Pool { return db.pool }
 
 // StatementTimeout is Config.StatementTimeout.
@@ -160,10 +163,11 @@ type turns struct {
 }
 
 // Acquire takes a connection of the pool. If all are busy it waits briefly for one before it opens another, so that
-// short statements share one connection.
+// short statements share one connection. If the server refuses another, it goes on waiting.
 func (db *DB) Acquire(ctx context.Context) (conn *pgxpool.Conn, release func(), err error) {
 	db.takeTurn()
-	if conn, err = db.pool.Acquire(ctx); err != nil {
+	conn, err = db.acquireOrShare(ctx)
+	if err != nil {
 		db.turns.end()
 		return nil, nil, err
 	}

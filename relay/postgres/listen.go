@@ -125,7 +125,12 @@ func (l *Listener) probe(ctx context.Context, sub *subscription) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	args := pgx.StrictNamedArgs{"channel": l.channel, "payload": probePayload}
-	if _, err := l.db.Pool().Exec(ctx, templates.Render("listen_probe", nil), args); err != nil {
+	conn, release, err := l.db.Acquire(ctx)
+	if err == nil {
+		_, err = conn.Exec(ctx, templates.Render("listen_probe", nil), args)
+		release()
+	}
+	if err != nil {
 		return fmt.Errorf("send probe notification: %w", Classify(err))
 	}
 	for {

@@ -128,7 +128,7 @@ func (c Config) connectSecond(ctx context.Context, config *pgconn.Config) (*pgco
 	defer cancel()
 	config = config.Copy()
 	config.ValidateConnect, config.AfterConnect = requireWritable, nil
-	if err := c.signLogin(ctx, config); err != nil {
+	if err := c.prepareAttempt(ctx, config); err != nil {
 		return nil, err
 	}
 	return pgconn.ConnectConfig(ctx, config)

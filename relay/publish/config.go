@@ -3,6 +3,7 @@ package publish
 import (
 	"cmp"
 	"fmt"
+	"log/slog"
 	"math"
 	"net"
 	"slices"
@@ -33,6 +34,8 @@ type Config struct {
 	Ordered bool
 	// Headers selects the headers that every record gets.
 	Headers HeaderStyle
+	// Log is told of silent addresses and refused connections. Unset, it is the default logger.
+	Log *slog.Logger
 	// Credentials, Partitions and Cluster are shared by the producers of a relay. With nil, the producer has its own.
 	Credentials *wire.Credentials
 	Partitions  *Partitions
@@ -51,6 +54,7 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Headers != Standard && c.Headers != Debezium {
 		return c, fmt.Errorf("unknown header style %q", string(c.Headers))
 	}
+	c.Log = cmp.Or(c.Log, slog.Default())
 	c.ClientID = cmp.Or(c.ClientID, "relayfleet")
 	c.RequestTimeout = cmp.Or(c.RequestTimeout, 3*time.Second)
 	c.ReplicationTimeout = max(c.ReplicationTimeout, c.RequestTimeout)
@@ -71,7 +75,7 @@ func (c Config) withDefaults() (Config, error) {
 func (c Config) forWire() wire.Config {
 	return wire.Config{
 		Kafka: c.Kafka, Topic: c.Topic, ClientID: c.ClientID, RequestTimeout: c.RequestTimeout, ReplicationTimeout: c.ReplicationTimeout,
-		OnThrottle: c.Cluster.noteThrottling,
+		OnThrottle: c.Cluster.noteThrottling, Log: c.Log,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -26,6 +27,8 @@ type Producer struct {
 	lock            chan struct{}
 	session         *session
 	ownsCredentials bool
+	// isConnected tells a Worker, without the lock, that there is a session.
+	isConnected atomic.Bool
 
 	mu     sync.Mutex
 	closed bool
@@ -295,6 +298,7 @@ func (p *Producer) open(ctx context.Context, deadline *event.Deadline) error {
 		return err
 	}
 	client.LoginAccepted()
+	p.isConnected.Store(true)
 	return nil
 }
 
@@ -304,6 +308,7 @@ func (p *Producer) discard() {
 	if p.session != nil {
 		p.session.client.Close()
 		p.session = nil
+		p.isConnected.Store(false)
 	}
 }
 

@@ -54,6 +54,9 @@ type Report struct {
 	// SchemaRegistry is nil for a relay without one.
 	SchemaRegistry *Health `json:"schemaRegistry,omitempty"`
 
+	// RefusedCredentials has the credentials with which a relay that starts could not connect.
+	RefusedCredentials map[Credentials]Health `json:"refusedCredentials,omitempty"`
+
 	// Publishing is absent in reports of earlier versions.
 	Publishing Publishing `json:"publishing,omitzero"`
 
@@ -145,6 +148,17 @@ type Health struct {
 	// ForSeconds is how long the code has been the same.
 	ForSeconds int64 `json:"forSeconds"`
 }
+
+// Credentials names the credentials for one server.
+type Credentials string
+
+// The servers that take credentials.
+const (
+	OfDatabase  Credentials = "database"
+	OfBroker    Credentials = "broker"
+	OfRegistry  Credentials = "schemaRegistry"
+	OfCollector Credentials = "collector"
+)
 
 // Publishing is the result of a relay's audit of its fleet's progress.
 type Publishing struct {

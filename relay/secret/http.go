@@ -67,6 +67,20 @@ func HTTPProblem(err error) *problem.Problem {
 	return problem.WithCode(problem.Unreachable, failed.Err)
 }
 
+// CheckHTTPCredentials returns the problem for which a client of NewHTTPClient does not use its
+// changed files, or nil. An idle client would never test them, so this calls sendRequest when due.
+func CheckHTTPCredentials(client *http.Client, sendRequest func()) error {
+	t := client.Transport.(*rotatingTransport)
+	found, _ := t.config.readFiles() // The request meets the same error.
+	if current, _, needsTest := t.rotation.compare(found, httpRetestAfter); needsTest && current.login != nil {
+		sendRequest()
+	}
+	if err := t.rotation.lastFailure(); err != nil {
+		return HTTPProblem(&url.Error{Err: err})
+	}
+	return nil
+}
+
 type rotatingTransport struct {
 	config   HTTPConfig
 	rotation Rotation[httpFiles, httpLogin]
@@ -107,12 +121,14 @@ func (t *rotatingTransport) test(request *http.Request, next httpVersion, previo
 		t.adopt(next)
 		return response, err
 	}
+	isUnknownLogin := err == nil && response.StatusCode == http.StatusUnauthorized
 	if err == nil {
 		_ = response.Body.Close()
 	}
 	next.login.transport.CloseIdleConnections()
 	response, err = previous.send(request)
-	if loginError(response, err) == nil {
+	// A login with few rights gets 403 for some requests, and is still better than one that gets 401.
+	if loginError(response, err) == nil || isUnknownLogin && err == nil && response.StatusCode == http.StatusForbidden {
 		t.reject(next, failure)
 	} else if err == nil { // The server refuses both. During an outage, nothing is known.
 		t.adopt(next)
@@ -127,7 +143,7 @@ func (t *rotatingTransport) adopt(next httpVersion) {
 }
 
 func (t *rotatingTransport) reject(failed httpVersion, err error) {
-	t.rotation.reject(failed)
+	t.rotation.reject(failed, err)
 	t.config.ReloadFailed(err)
 }
 
@@ -137,7 +153,7 @@ func isRefusal(response *http.Response) bool {
 
 func loginError(response *http.Response, err error) error {
 	if isRefusal(response) {
-		return fmt.Errorf("the server answers %d", response.StatusCode)
+		return problem.WithCode(problem.AuthenticationFailed, fmt.Errorf("the server answers %d", response.StatusCode))
 	}
 	return err
 }

@@ -17,6 +17,7 @@ type Rotation[Files comparable, Login any] struct {
 	// failed is the version whose test has failed most recently, if failedAt is set.
 	failed   version[Files, Login]
 	failedAt time.Time
+	failure  error
 }
 
 type version[Files comparable, Login any] struct {
@@ -45,7 +46,7 @@ func (r *Rotation[Files, Login]) Reload(found Files, retestAfter time.Duration, 
 		return r.adopt(next) != nil, nil
 	}
 	if next.login != nil {
-		r.reject(next)
+		r.reject(next, err)
 	}
 	return false, err
 }
@@ -74,13 +75,20 @@ func (r *Rotation[Files, Login]) adopt(next version[Files, Login]) (previous *Lo
 	return previous
 }
 
-func (r *Rotation[Files, Login]) reject(failed version[Files, Login]) {
+func (r *Rotation[Files, Login]) reject(failed version[Files, Login], err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.failed, r.failedAt = failed, time.Now()
+	r.failed, r.failedAt, r.failure = failed, time.Now(), err
+}
+
+// lastFailure is nil unless files have failed since the ones in use were last seen.
+func (r *Rotation[Files, Login]) lastFailure() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.failure
 }
 
 // forgetFailure needs mu.
 func (r *Rotation[Files, Login]) forgetFailure() {
-	r.failed, r.failedAt = version[Files, Login]{}, time.Time{}
+	r.failed, r.failedAt, r.failure = version[Files, Login]{}, time.Time{}, nil
 }

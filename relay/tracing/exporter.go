@@ -98,6 +98,16 @@ func (e *Exporter) Run(ctx context.Context) {
 	}
 }
 
+// CheckCredentials returns the problem for which changed credential files are not used, or nil. It
+// tests them with an export of no spans, and may run beside Run.
+func (e *Exporter) CheckCredentials(ctx context.Context) error {
+	return secret.CheckHTTPCredentials(e.client, func() {
+		if response, err := e.send(ctx, nil); err == nil {
+			_ = response.Body.Close()
+		}
+	})
+}
+
 var errLoginRefused = errors.New("the collector refuses the login")
 
 func (e *Exporter) reportFailure(err error, failuresInARow int) {
@@ -168,12 +178,7 @@ func (e *Exporter) post(ctx context.Context) (status int, body []byte, err error
 	if body, err = proto.Marshal(e.request()); err != nil {
 		return 0, nil, err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.config.URL, bytes.NewReader(body))
-	if err != nil {
-		return 0, nil, err
-	}
-	request.Header.Set("Content-Type", "application/x-protobuf")
-	response, err := e.client.Do(request)
+	response, err := e.send(ctx, body)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -181,6 +186,15 @@ func (e *Exporter) post(ctx context.Context) (status int, body []byte, err error
 	body, _ = io.ReadAll(response.Body) // The status decides.
 	e.retryAfter = parseRetryAfter(response.Header.Get("Retry-After"))
 	return response.StatusCode, body, nil
+}
+
+func (e *Exporter) send(ctx context.Context, body []byte) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.config.URL, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Content-Type", "application/x-protobuf")
+	return e.client.Do(request)
 }
 
 // parseRetryAfter takes a number of seconds or a date, and returns 0 for anything else.

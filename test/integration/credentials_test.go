@@ -54,6 +54,9 @@ func TestWrongNewPasswordKeepsExistingSessions(t *testing.T) {
 	r.awaitPublishing()
 	require.Subset(t, f.sessions(), before, "the old sessions stay")
 	require.Equal(t, problem.OK, r.report().Database.Code)
+	r.await("the warning", func(c report.Report) bool {
+		return c.RefusedCredentials[report.OfDatabase].Code == problem.AuthenticationFailed
+	})
 
 	// A changed user is picked up like a changed password.
 	const another = "another_user"
@@ -61,6 +64,7 @@ func TestWrongNewPasswordKeepsExistingSessions(t *testing.T) {
 	f.secrets = append(f.secrets, "of-another-user")
 	f.write("uri", f.changedURI(func(u *url.URL) { u.User = url.UserPassword(another+"_"+f.name, "of-another-user") }))
 	f.awaitOtherSessions(before)
+	r.await("the end of the warning", func(c report.Report) bool { return len(c.RefusedCredentials) == 0 })
 	r.awaitPublishing()
 	stop()
 	require.Empty(t, f.requireDelivered().Duplicates)

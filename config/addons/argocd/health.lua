@@ -4,7 +4,10 @@
 -- Conditions that are not listed here are healthy when True.
 local badWhenTrue = { BacklogOverLimit = true, FailedEvents = true }
 -- These reasons are a warning although their condition is True.
-local warnings = { RivalWaiting = true, DestinationUnprotected = true, TopicUnavailable = true, VersionNotPinned = true }
+local warnings = {
+  RivalWaiting = true, DestinationUnprotected = true, TopicUnavailable = true, VersionNotPinned = true,
+  DatabaseCredentialsRefused = true, BrokerCredentialsRefused = true, RegistryCredentialsRefused = true, CollectorCredentialsRefused = true,
+}
 local ignored = { Ready = true, Reconciling = true, Stalled = true, ScalingLimited = true }
 
 local function health(status, message)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/secret"
 )
 
 const (
@@ -45,6 +46,11 @@ func (r *Registry) Check(ctx context.Context) error {
 		return nil
 	}
 	return p
+}
+
+// CheckCredentials returns the problem for which changed credential files are not used, or nil.
+func (r *Registry) CheckCredentials(ctx context.Context) error {
+	return secret.CheckHTTPCredentials(r.web, func() { _ = r.probe(ctx) }) // Check reports an outage.
 }
 
 // Refresh reads some of the subjects that are old or have failed; call it after Check.

@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -56,6 +57,7 @@ type Key struct {
 // Registry is a cache of schemas. It is safe for concurrent use.
 type Registry struct {
 	config   Config
+	web      *http.Client
 	client   *sr.Client
 	required []string
 	bare     bareTopics
@@ -96,7 +98,7 @@ func New(c Config) (*Registry, error) {
 		return nil, err
 	}
 	return &Registry{
-		config: c, client: client, required: c.RequiredSubjects(c.Topic, c.Encoding), entries: map[Key]*entry{}, compilations: map[int]*compilation{},
+		config: c, web: web, client: client, required: c.RequiredSubjects(c.Topic, c.Encoding), entries: map[Key]*entry{}, compilations: map[int]*compilation{},
 	}, nil
 }
 

@@ -85,11 +85,11 @@ type locked struct {
 func (b *Bucket) lock(ctx context.Context, slots int64) (locked, error) {
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
-	conn, err := b.db.Pool().Acquire(ctx)
+	conn, release, err := b.db.Acquire(ctx)
 	if err != nil {
 		return locked{}, err
 	}
-	defer conn.Release()
+	defer release()
 	data := conn.Conn().PgConn().CustomData()
 	held, _ := data[heldSlots].([]int64)
 	rows, err := postgres.Guard(conn.Conn()).Query(ctx, takeSQL, pgx.StrictNamedArgs{

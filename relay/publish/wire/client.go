@@ -3,12 +3,14 @@ package wire
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/IBM/sarama"
 	"github.com/rcrowley/go-metrics"
 
+	"github.com/relayfleet/relayfleet/relay/address"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -27,6 +29,8 @@ type Config struct {
 	ReplicationTimeout time.Duration
 	// OnThrottle is called after each produce response with the end of that broker's throttling, which may be past or zero.
 	OnThrottle func(end time.Time)
+	// Log is told of silent addresses.
+	Log *slog.Logger
 }
 
 // ResponseMargin is added to read timeouts, so that the broker's own timeout error arrives first.
@@ -126,7 +130,7 @@ type Client struct {
 
 func newClient(c Config, l *login, t *throttles, background *sync.WaitGroup) (*Client, error) {
 	d := newDialer(c.RequestTimeout, l.tls, t)
-	d.spacing = l.spacing
+	d.spacing, d.history = l.spacing, address.HistoryOf(c.BootstrapServers, c.Log)
 	client, err := sarama.NewClient(c.BootstrapServers, c.forSarama(d, l))
 	if err != nil {
 		return nil, err

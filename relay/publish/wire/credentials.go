@@ -3,7 +3,6 @@ package wire
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -50,10 +49,14 @@ func (c *Credentials) Refresh(ctx context.Context) error {
 		return nil
 	}
 	err := cmp.Or(c.identity.Renew(ctx), c.reload(ctx, 0))
-	if current := c.rotation.InUse(); err == nil && current != nil {
-		err = current.oauth.Renew(ctx)
+	current := c.rotation.InUse()
+	if err != nil || current == nil {
+		return err
 	}
-	return err
+	if err := current.oauth.Renew(ctx); err != nil || !current.isRefused.Load() {
+		return err
+	}
+	return c.test(ctx, current) // Open connections hide a revoked login until the relay restarts.
 }
 
 // Close waits, for at most RequestTimeout, for test connections to end.
@@ -126,7 +129,7 @@ func (c *Credentials) test(ctx context.Context, l *login) error {
 	defer client.Close()
 	at, _ := ctx.Deadline()
 	client.SetDeadline(event.NewDeadline(at))
-	_, err = await(ctx, client, func() (struct{}, error) { return struct{}{}, client.probeServers() })
+	_, err = await(ctx, client, func() (struct{}, error) { return struct{}{}, client.tryBootstrapServers(client.probeServer) })
 	if err == nil {
 		l.accepted()
 		return nil
@@ -138,19 +141,7 @@ func (c *Credentials) test(ctx context.Context, l *login) error {
 	return p
 }
 
-// probeServers logs in to each bootstrap server until one succeeds. sarama's client would hide why they failed.
-func (c *Client) probeServers() error {
-	var failures []error
-	for _, address := range c.config.BootstrapServers {
-		err := c.probeServer(address)
-		if err == nil {
-			return nil
-		}
-		failures = append(failures, err)
-	}
-	return errors.Join(failures...)
-}
-
+// probeServer logs in to one bootstrap server. sarama's client would hide why that has failed.
 func (c *Client) probeServer(address string) error {
 	broker := sarama.NewBroker(address)
 	if err := broker.Open(c.sarama.Config()); err != nil {

@@ -8,14 +8,19 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/address"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
 )
 
-var errDialerClosed = errors.New("the session is closed or past its deadline")
+var (
+	errDialerClosed = errors.New("the session is closed or past its deadline")
+	errNotOpen      = errors.New("no connection to the broker is open")
+)
 
 // dialer opens all connections of a client and enforces its deadline. After the deadline or close, every dial and
 // write fails. Closing is final, so leftover sarama goroutines cannot send anything.
@@ -27,6 +32,10 @@ type dialer struct {
 	// spacing is nil unless the brokers limit the rate of logins. done ends the wait for it when the dialer closes.
 	spacing *loginSpacing
 	done    chan struct{}
+	history address.History
+	lookUp  func(ctx context.Context, host string) ([]string, error)
+	// openOnly fails each dial, which makes sarama go on to a broker that is connected.
+	openOnly atomic.Bool
 
 	mu          sync.Mutex
 	closed      bool
@@ -43,6 +52,7 @@ type dialer struct {
 func newDialer(timeout time.Duration, tlsConfig *tls.Config, p *throttles) *dialer {
 	return &dialer{
 		timeout: timeout, tls: tlsConfig, throttles: p, done: make(chan struct{}),
+		history: address.HistoryOf(nil, nil), lookUp: net.DefaultResolver.LookupHost,
 		conns: map[*deadlineConn]struct{}{}, dials: map[*context.CancelFunc]struct{}{}, written: map[string]int{},
 		dialCounts: map[string]int{}, produceCounts: map[string]int{},
 	}
@@ -105,6 +115,9 @@ func (d *dialer) close() {
 
 // Dial implements sarama's proxy dialer. The wait for a turn to log in does not count towards the timeout of the connection.
 func (d *dialer) Dial(network, address string) (net.Conn, error) {
+	if d.openOnly.Load() {
+		return nil, errNotOpen
+	}
 	giveBack, err := d.spacing.wait(address, d.done)
 	if err != nil {
 		return nil, err
@@ -119,29 +132,51 @@ func (d *dialer) Dial(network, address string) (net.Conn, error) {
 	return &spacedConn{Conn: conn, dialer: d, address: address}, nil
 }
 
-// open also does the TLS handshake, to limit its time and identify its errors.
-func (d *dialer) open(network, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), d.timeout)
-	defer cancel()
+// beginStep returns the context of one step of a dial, which ends at the timeout or with the dialer.
+func (d *dialer) beginStep() (_ context.Context, end func(), _ error) {
 	d.mu.Lock()
+	defer d.mu.Unlock()
 	if d.closed || d.isExpired() {
-		d.mu.Unlock()
-		return nil, errDialerClosed
+		return nil, nil, errDialerClosed
 	}
+	ctx, cancel := context.WithTimeout(context.Background(), d.timeout)
 	d.dials[&cancel] = struct{}{}
-	d.dialCounts[address]++
-	d.mu.Unlock()
-	defer d.forget(&cancel)
+	return ctx, func() { cancel(); d.forget(&cancel) }, nil
+}
 
-	conn, err := d.connect(ctx, network, address)
+func (d *dialer) open(network, address string) (net.Conn, error) {
+	ctx, end, err := d.beginStep()
 	if err != nil {
 		return nil, err
 	}
-	if d.tls != nil {
-		if conn, err = handshake(ctx, conn, d.tls, address); err != nil {
-			return nil, err
-		}
+	defer end()
+	d.mu.Lock()
+	d.dialCounts[address]++
+	d.mu.Unlock()
+	at, err := d.locate(ctx, network, address)
+	if err != nil {
+		return nil, err
 	}
+	return d.openAt(network, at)
+}
+
+// openAt also does the TLS handshake, to limit its time and identify its errors.
+func (d *dialer) openAt(network string, at endpoint) (net.Conn, error) {
+	ctx, end, err := d.beginStep()
+	if err != nil {
+		return nil, err
+	}
+	defer end()
+	address := at.server
+	conn, err := d.connect(ctx, network, at)
+	if err == nil && d.tls != nil {
+		conn, err = handshake(ctx, conn, d.tls, address)
+	}
+	if err != nil {
+		d.noteTimeout(at, err)
+		return nil, err
+	}
+	conn = &watchedConn{Conn: conn, dialer: d, endpoint: at}
 	onThrottle := func(wait time.Duration) { d.throttles.add(address, wait) }
 	onRequest := func(size int, isProduce bool) { d.noteWritten(address, size, isProduce) }
 	return &checkedConn{Conn: conn, secure: d.tls != nil, onRequest: onRequest, filter: throttleFilter{onThrottle: onThrottle}}, nil
@@ -180,8 +215,8 @@ func (d *dialer) forget(dial *context.CancelFunc) {
 	delete(d.dials, dial)
 }
 
-func (d *dialer) connect(ctx context.Context, network, address string) (net.Conn, error) {
-	raw, err := (&net.Dialer{}).DialContext(ctx, network, address)
+func (d *dialer) connect(ctx context.Context, network string, at endpoint) (net.Conn, error) {
+	raw, err := (&net.Dialer{}).DialContext(ctx, network, at.resolved)
 	if err != nil {
 		return nil, err
 	}
@@ -191,7 +226,7 @@ func (d *dialer) connect(ctx context.Context, network, address string) (net.Conn
 		_ = raw.Close()
 		return nil, errDialerClosed
 	}
-	c := &deadlineConn{Conn: raw, dialer: d, address: address}
+	c := &deadlineConn{Conn: raw, dialer: d, address: at.server}
 	d.conns[c] = struct{}{}
 	return c, nil
 }

@@ -60,6 +60,8 @@ type login struct {
 	spacing *loginSpacing
 	// lastToken is the token that was last sent to a broker, whatever its source.
 	lastToken atomic.Pointer[string]
+	// isRefused is set from a broker's refusal until the next success.
+	isRefused atomic.Bool
 }
 
 // newLogin parses the files' content. identity may be nil. The error is a problem.
@@ -142,11 +144,15 @@ func (l *login) Token() (_ *sarama.AccessToken, err error) {
 }
 
 func (l *login) refused() {
+	l.isRefused.Store(true)
 	l.identity.Refused()
 	l.oauth.Refused()
 }
 
-func (l *login) accepted() { l.oauth.Accepted() }
+func (l *login) accepted() {
+	l.isRefused.Store(false)
+	l.oauth.Accepted()
+}
 
 // passwordOrToken is what a broker's message must not repeat.
 func (l *login) passwordOrToken() string {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strconv"
@@ -33,7 +32,7 @@ func IsLegalName(topic string) bool {
 // DiscoverBrokers requests metadata for an invalid topic name, which returns only the brokers. Without a name
 // sarama would fetch all topics.
 func (c *Client) DiscoverBrokers(ctx context.Context) error {
-	_, err := await(ctx, c, func() (struct{}, error) { return struct{}{}, c.sarama.RefreshMetadata(NoTopic) })
+	_, err := await(ctx, c, func() (struct{}, error) { return struct{}{}, c.refreshMetadata(NoTopic) })
 	if err != nil && !IsBrokerError(err) {
 		return fmt.Errorf("find the brokers: %w", err)
 	}
@@ -42,10 +41,8 @@ func (c *Client) DiscoverBrokers(ctx context.Context) error {
 
 // AskAnyBroker tries the brokers in random order, until one answers with success or with an error code.
 func (c *Client) AskAnyBroker(ctx context.Context, ask func(*sarama.Broker) error) error {
-	brokers := c.sarama.Brokers()
-	rand.Shuffle(len(brokers), func(i, j int) { brokers[i], brokers[j] = brokers[j], brokers[i] })
 	failures := []error{sarama.ErrOutOfBrokers}
-	for _, known := range brokers {
+	for _, known := range c.shuffledBrokers() {
 		broker, err := await(ctx, c, func() (*sarama.Broker, error) { return c.sarama.Broker(known.ID()) })
 		if err == nil {
 			err = ask(broker)
@@ -98,7 +95,7 @@ type lookupResult struct {
 
 func (c *Client) lookUp(names []string) lookupResult {
 	result := lookupResult{map[string]*Topic{}, map[string]error{}}
-	err := c.sarama.RefreshMetadata(names...)
+	err := c.refreshMetadata(names...)
 	each := errorsByTopic(err)
 	for _, name := range names {
 		reason := each[name]
@@ -174,9 +171,13 @@ func (c *Client) setLimits(ctx context.Context, topics map[string]*Topic) {
 
 func (c *Client) fetchLimits(names []string) (map[string]int, error) {
 	const setting = "max.message.bytes"
-	broker := c.sarama.LeastLoadedBroker()
-	if broker == nil {
+	brokers := c.shuffledBrokers()
+	if len(brokers) == 0 {
 		return nil, sarama.ErrOutOfBrokers
+	}
+	broker, err := c.sarama.Broker(brokers[0].ID())
+	if err != nil {
+		return nil, err
 	}
 	request := &sarama.DescribeConfigsRequest{Version: 2}
 	for _, name := range names {

@@ -16,22 +16,23 @@ import (
 
 // Session is the connection of one check. Its queries run in read-only transactions.
 type Session struct {
-	pool   *postgres.DB
-	conn   *pgxpool.Conn
-	reader *postgres.Reader
+	pool    *postgres.DB
+	conn    *pgxpool.Conn
+	release func()
+	reader  *postgres.Reader
 }
 
 // Open takes a connection from the pool, until Close is called.
 func Open(ctx context.Context, pool *postgres.DB) (*Session, error) {
-	conn, err := pool.Pool().Acquire(ctx)
+	conn, release, err := pool.Acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &Session{pool: pool, conn: conn, reader: pool.Reader(conn.Conn(), postgres.NewRead(templates.Render("check_read_only", nil)))}, nil
+	return &Session{pool: pool, conn: conn, release: release, reader: pool.Reader(conn.Conn(), postgres.NewRead(templates.Render("check_read_only", nil)))}, nil
 }
 
 // Close returns the connection to the pool.
-func (db *Session) Close() { db.conn.Release() }
+func (db *Session) Close() { db.release() }
 
 // Pool returns the pool that the session belongs to.
 func (db *Session) Pool() *postgres.DB { return db.pool }

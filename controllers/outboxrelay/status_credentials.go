@@ -1,0 +1,45 @@
+package outboxrelay
+
+import (
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/controllers/remedies"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// warnOfRefusedCredentials runs after the conditions of the dependencies are set. An outage keeps
+// its reason, and so does a wrong topic, because events wait for those.
+func (s *relayScope) warnOfRefusedCredentials(status *v1alpha1.OutboxRelayStatus) {
+	for _, d := range []struct {
+		credentials       report.Credentials
+		dependency        problem.Dependency
+		condition, reason string
+	}{
+		{report.OfDatabase, problem.Database, v1alpha1.ConditionDatabaseReachable, conditions.ReasonDatabaseCredentialsRefused},
+		{report.OfBroker, problem.Broker, v1alpha1.ConditionBrokerReachable, conditions.ReasonBrokerCredentialsRefused},
+		{report.OfRegistry, problem.Registry, v1alpha1.ConditionSchemaRegistryReachable, conditions.ReasonRegistryCredentialsRefused},
+		{report.OfCollector, problem.Collector, v1alpha1.ConditionSpansExported, conditions.ReasonCollectorCredentialsRefused},
+	} {
+		// Relays without a refusal do not count, because a changed Secret reaches the pods one by one.
+		refused := combineHealth(s.observation, func(r report.Report) report.Health {
+			if health, ok := r.RefusedCredentials[d.credentials]; ok {
+				return health
+			}
+			return report.Health{Code: problem.Unchecked}
+		})
+		c := meta.FindStatusCondition(status.Conditions, d.condition)
+		if refused.affected == 0 || c == nil || c.Status != metav1.ConditionTrue || c.Reason == conditions.ReasonTopicUnavailable {
+			continue
+		}
+		cause := "the collector's credentials are missing, malformed or refused: correct the objects that spec.tracing.collector names"
+		if d.dependency != problem.Collector {
+			cause = remedies.Message(d.dependency.Row(refused.code), &s.relay.Spec, refused.details)
+		}
+		s.set(status, d.condition, metav1.ConditionTrue, d.reason,
+			"running relays continue with their previous login, but a relay that restarts cannot connect: "+cause)
+	}
+}

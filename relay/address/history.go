@@ -1,0 +1,102 @@
+// Package address remembers which addresses of a database or a Kafka cluster answer, so that one
+// that is silent costs a process one timeout, and not one for each connection.
+package address
+
+import (
+	"cmp"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// maxRecords bounds the memory if names keep resolving to new addresses.
+const maxRecords = 1000
+
+// History is what the process has learned about the addresses behind one list of hosts. It only
+// decides their order: a silent address is still tried when the others fail. It is safe for
+// concurrent use.
+type History struct {
+	log *slog.Logger
+	*records
+}
+
+type records struct {
+	mu        sync.Mutex
+	byAddress map[string]record
+}
+
+type record struct {
+	workedAt time.Time
+	isSilent bool
+}
+
+// recordsByHosts lets all pools and producers of the process share what they learn. A user who
+// changes the list of hosts starts anew, because its order may be meant to move the relays.
+var recordsByHosts sync.Map
+
+// HistoryOf returns the history of the configured hosts. A nil log stands for the default logger,
+// which commands use.
+func HistoryOf(hosts []string, log *slog.Logger) History {
+	shared, _ := recordsByHosts.LoadOrStore(strings.Join(hosts, ","), &records{byAddress: map[string]record{}})
+	return History{cmp.Or(log, slog.Default()), shared.(*records)}
+}
+
+// Sort puts the address that worked last first, and the silent ones last.
+func (h History) Sort(addresses []string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	slices.SortStableFunc(addresses, func(first, second string) int {
+		switch a, b := h.byAddress[first], h.byAddress[second]; {
+		case a.isSilent == b.isSilent:
+			return b.workedAt.Compare(a.workedAt)
+		case a.isSilent:
+			return 1
+		default:
+			return -1
+		}
+	})
+}
+
+// Works reports whether the address has worked, and has not been silent since.
+func (h History) Works(address string) bool {
+	r := h.get(address)
+	return !r.workedAt.IsZero() && !r.isSilent
+}
+
+// IsSilent reports whether the address has timed out, and has not worked since.
+func (h History) IsSilent(address string) bool { return h.get(address).isSilent }
+
+// Worked makes the address the first one to try.
+func (h History) Worked(address string) {
+	if h.update(address, func(r *record) { *r = record{workedAt: time.Now()} }).isSilent {
+		h.log.Info("address answers again", "address", address)
+	}
+}
+
+// TimedOut puts the address behind the others, and logs that once. host is the name behind it.
+func (h History) TimedOut(address, host string) {
+	if !h.update(address, func(r *record) { r.isSilent = true }).isSilent {
+		h.log.Warn("address does not answer, others are tried first", "address", address, "host", host)
+	}
+}
+
+func (r *records) get(address string) record {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.byAddress[address]
+}
+
+func (r *records) update(address string, change func(*record)) (previous record) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.byAddress) >= maxRecords {
+		clear(r.byAddress)
+	}
+	previous = r.byAddress[address]
+	next := previous
+	change(&next)
+	r.byAddress[address] = next
+	return previous
+}

@@ -1,0 +1,132 @@
+package postgres
+
+import (
+	"context"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/address"
+)
+
+// The driver tries the addresses of a URI in their order, and waits connectTimeout for each one
+// that is silent. This file changes only that order. Each connection still has to find a server
+// that accepts writes, so a former primary is left as soon as it is a standby.
+
+// route is the addresses of one connection attempt.
+type route struct {
+	history address.History
+	// targets has the ways to connect to each address: two if sslmode allows a fallback.
+	targets map[string][]*pgconn.FallbackConfig
+	// hostOf has the URI's name for each address.
+	hostOf map[string]string
+
+	// mu is needed because the driver also dials in the background, to cancel a statement.
+	mu     sync.Mutex
+	dialed []string
+	// timeoutAt is that of the last address in dialed. It is zero if a timeout would prove nothing.
+	timeoutAt time.Time
+}
+
+// orderAddresses changes the configuration of one connection, so that it begins with the address
+// that worked last. It follows signLogin, which needs the host's name.
+func (c Config) orderAddresses(ctx context.Context, config *pgconn.Config) {
+	first := &pgconn.FallbackConfig{Host: config.Host, Port: config.Port, TLSConfig: config.TLSConfig}
+	r := &route{targets: map[string][]*pgconn.FallbackConfig{}, hostOf: map[string]string{}}
+	config.LookupFunc = lookUpOnce(config.LookupFunc)
+	var configured, addresses []string
+	for _, host := range append([]*pgconn.FallbackConfig{first}, config.Fallbacks...) {
+		_, name := pgconn.NetworkAddress(host.Host, host.Port)
+		configured = append(configured, name)
+		ips := resolve(ctx, config.LookupFunc, host)
+		for _, ip := range ips {
+			target := *host
+			if len(ips) > 1 { // The TLS configuration keeps the name that the certificate must have.
+				target.Host = ip
+			}
+			_, at := pgconn.NetworkAddress(ip, host.Port)
+			if r.targets[at] == nil {
+				addresses, r.hostOf[at] = append(addresses, at), host.Host
+			}
+			r.targets[at] = append(r.targets[at], &target)
+		}
+	}
+	if len(addresses) == 1 {
+		return
+	}
+	r.history = address.HistoryOf(configured, c.Log)
+	r.history.Sort(addresses)
+	var all []*pgconn.FallbackConfig
+	for _, at := range addresses {
+		all = append(all, r.targets[at]...)
+	}
+	config.Host, config.Port, config.TLSConfig, config.Fallbacks = all[0].Host, all[0].Port, all[0].TLSConfig, all[1:]
+	r.watch(config)
+}
+
+// lookUpOnce gives the driver the addresses that were sorted, without another query.
+func lookUpOnce(lookUp pgconn.LookupFunc) pgconn.LookupFunc {
+	known := map[string]func() ([]string, error){}
+	return func(ctx context.Context, host string) ([]string, error) {
+		if known[host] == nil {
+			ips, err := lookUp(ctx, host)
+			known[host] = func() ([]string, error) { return ips, err }
+		}
+		return known[host]()
+	}
+}
+
+// resolve returns the host itself for a socket, and for a name whose error the driver will report.
+func resolve(ctx context.Context, lookUp pgconn.LookupFunc, host *pgconn.FallbackConfig) []string {
+	if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "tcp" {
+		if ips, _ := lookUp(ctx, host.Host); len(ips) > 0 {
+			return ips
+		}
+	}
+	return []string{host.Host}
+}
+
+// watch learns from the driver's progress. The driver hides the errors of the addresses that it
+// has passed over, so an address counts as silent if the next one is dialed after its timeout.
+func (r *route) watch(config *pgconn.Config) {
+	dial, validate := config.DialFunc, config.ValidateConnect
+	config.DialFunc = func(ctx context.Context, network, at string) (net.Conn, error) {
+		r.moveTo(ctx, at)
+		return dial(ctx, network, at)
+	}
+	config.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		err := validate(ctx, conn)
+		if err == nil {
+			r.arrive()
+		}
+		return err
+	}
+}
+
+func (r *route) moveTo(ctx context.Context, at string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.targets[at] == nil || slices.Contains(r.dialed, at) {
+		return
+	}
+	if !r.timeoutAt.IsZero() && !time.Now().Before(r.timeoutAt) {
+		previous := r.dialed[len(r.dialed)-1]
+		r.history.TimedOut(previous, r.hostOf[previous])
+	}
+	r.dialed, r.timeoutAt = append(r.dialed, at), time.Time{}
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) > connectTimeout/4 {
+		r.timeoutAt = deadline
+	}
+}
+
+func (r *route) arrive() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.timeoutAt = time.Time{}
+	if len(r.dialed) > 0 {
+		r.history.Worked(r.dialed[len(r.dialed)-1])
+	}
+}

@@ -1,0 +1,217 @@
+package wire
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// sarama picks a bootstrap server or a broker at random, and one that is silent uses up the time
+// of the whole request. This file makes the choice instead, wherever any broker would do.
+
+// headStart is how long the address that worked last is asked alone.
+const headStart = 500 * time.Millisecond
+
+// refreshMetadata prefers the open connections, because a new one may be silent or refused.
+func (c *Client) refreshMetadata(topics ...string) error {
+	began, patience := time.Now(), c.config.RequestTimeout
+	if len(c.sarama.Brokers()) > 1 { // One of several brokers may time out.
+		patience += c.config.RequestTimeout + ResponseMargin
+	}
+	for len(c.sarama.Brokers()) > 0 { // sarama forgets each broker that fails, until a response names it again.
+		c.dialer.openOnly.Store(true)
+		err := c.sarama.RefreshMetadata(topics...)
+		c.dialer.openOnly.Store(false)
+		if !errors.Is(err, sarama.ErrOutOfBrokers) || time.Since(began) >= patience {
+			return err
+		}
+	}
+	if len(c.config.BootstrapServers) == 1 {
+		return c.sarama.RefreshMetadata(topics...)
+	}
+	var answer error
+	err := c.tryBootstrapServers(func(server string) error {
+		if err := c.sarama.RefreshBrokers([]string{server}); err != nil {
+			return err
+		}
+		err := c.sarama.RefreshMetadata(topics...)
+		if errors.Is(err, sarama.ErrOutOfBrokers) {
+			return err
+		}
+		answer = err
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("%w: %w", sarama.ErrOutOfBrokers, err)
+	}
+	return answer
+}
+
+// tryBootstrapServers calls try with the servers that answer, until it succeeds.
+func (c *Client) tryBootstrapServers(try func(server string) error) error {
+	var failures []error
+	for left := slices.Clone(c.config.BootstrapServers); len(left) > 0; {
+		server, err := c.dialer.firstToAnswer(left, func(d *dialer, server string) (net.Conn, error) { return d.open("tcp", server) })
+		if err != nil {
+			return errors.Join(append(failures, err)...)
+		}
+		err = try(server)
+		if err == nil {
+			return nil
+		}
+		failures = append(failures, err)
+		left = slices.DeleteFunc(left, func(other string) bool { return other == server })
+	}
+	return errors.Join(failures...)
+}
+
+// shuffledBrokers has the silent brokers last.
+func (c *Client) shuffledBrokers() []*sarama.Broker {
+	brokers := c.sarama.Brokers()
+	rand.Shuffle(len(brokers), func(i, j int) { brokers[i], brokers[j] = brokers[j], brokers[i] })
+	var answering, silent []*sarama.Broker
+	for _, broker := range brokers {
+		if c.dialer.history.IsSilent(broker.Addr()) {
+			silent = append(silent, broker)
+		} else {
+			answering = append(answering, broker)
+		}
+	}
+	return append(answering, silent...)
+}
+
+// endpoint is one address of a server.
+type endpoint struct {
+	// server is the host and port by which sarama knows it, and resolved the IP address and port.
+	server, resolved string
+	// name stands for it in the history. It is server, unless that has several addresses.
+	name string
+}
+
+// locate resolves the server's name. Of several addresses it takes the first that answers.
+func (d *dialer) locate(ctx context.Context, network, server string) (endpoint, error) {
+	host, port, err := net.SplitHostPort(server)
+	var addresses []string
+	if err == nil {
+		addresses, err = d.lookUp(ctx, host)
+	}
+	if err != nil {
+		return endpoint{}, &net.OpError{Op: "dial", Net: network, Err: err}
+	}
+	for i, ip := range addresses {
+		addresses[i] = net.JoinHostPort(ip, port)
+	}
+	if len(addresses) == 1 {
+		return endpoint{server, addresses[0], server}, nil
+	}
+	found, err := d.firstToAnswer(addresses, func(d *dialer, at string) (net.Conn, error) {
+		return d.openAt(network, endpoint{server, at, at})
+	})
+	return endpoint{server, found, found}, err
+}
+
+// firstToAnswer asks the addresses at the same time, after a head start for one that has worked.
+// A single address is returned unasked.
+func (d *dialer) firstToAnswer(addresses []string, open func(*dialer, string) (net.Conn, error)) (string, error) {
+	if len(addresses) == 1 {
+		return addresses[0], nil
+	}
+	if !d.isOpen() {
+		return "", errDialerClosed
+	}
+	d.history.Sort(addresses)
+	type result struct {
+		address string
+		err     error
+	}
+	results, started := make(chan result, len(addresses)), 0
+	startUpTo := func(n int) {
+		for ; started < n; started++ {
+			go func(at string) { results <- result{at, d.ping(at, open)} }(addresses[started])
+		}
+	}
+	if d.history.Works(addresses[0]) {
+		startUpTo(1)
+	} else {
+		startUpTo(len(addresses))
+	}
+	var failures []error
+	for others := time.After(headStart); len(failures) < len(addresses); startUpTo(len(addresses)) {
+		select {
+		case r := <-results:
+			if r.err == nil {
+				return r.address, nil
+			}
+			failures = append(failures, fmt.Errorf("connect to %s: %w", r.address, r.err))
+		case <-others:
+		case <-d.done:
+			return "", errDialerClosed
+		}
+	}
+	return "", unsentError{errors.Join(failures...)}
+}
+
+// apiVersionsRequest is version 0 of the one request that needs no login, without a client id.
+const apiVersionsRequest = "\x00\x00\x00\x0a" + "\x00\x12\x00\x00" + "\x00\x00\x00\x00" + "\xff\xff"
+
+// ping needs a connection of its own, because a broker takes that request only once before a login.
+// It also has its own dialer, so that it finds a silent address after the client has closed.
+func (d *dialer) ping(at string, open func(*dialer, string) (net.Conn, error)) error {
+	own := newDialer(d.timeout, d.tls, new(throttles))
+	own.history, own.lookUp = d.history, d.lookUp
+	own.setDeadline(event.NewDeadline(time.Now().Add(3*d.timeout + headStart)))
+	defer own.close()
+	conn, err := open(own, at)
+	if err != nil {
+		return err
+	}
+	defer conn.Close() //nolint:errcheck // The result is already known.
+	if err := conn.SetDeadline(time.Now().Add(d.timeout)); err != nil {
+		return err
+	}
+	if _, err := io.WriteString(conn, apiVersionsRequest); err != nil {
+		return err
+	}
+	var length uint32
+	if err := binary.Read(conn, binary.BigEndian, &length); err != nil {
+		return err
+	}
+	_, err = io.CopyN(io.Discard, conn, int64(length))
+	return err
+}
+
+// watchedConn tells the history whether its address answers.
+type watchedConn struct {
+	net.Conn
+	dialer      *dialer
+	endpoint    endpoint
+	hasAnswered bool
+}
+
+func (c *watchedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if n > 0 && !c.hasAnswered {
+		c.hasAnswered = true
+		c.dialer.history.Worked(c.endpoint.server)
+		c.dialer.history.Worked(c.endpoint.name)
+	}
+	c.dialer.noteTimeout(c.endpoint, err)
+	return n, err
+}
+
+func (d *dialer) noteTimeout(at endpoint, err error) {
+	if failure, ok := errors.AsType[net.Error](err); ok && failure.Timeout() {
+		host, _, _ := net.SplitHostPort(at.server) // It has been resolved.
+		d.history.TimedOut(at.name, host)
+	}
+}

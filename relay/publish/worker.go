@@ -1,0 +1,82 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
+)
+
+// reconnectPause keeps a busy relay from trying a refused login for each batch.
+const reconnectPause = 5 * time.Second
+
+// Worker publishes with a producer of its own. A broker can refuse that producer while the
+// connections of others work, for example after a change of the password or at a connection limit.
+// The worker then takes turns on one of those. It is not safe for concurrent use.
+type Worker struct {
+	own *Producer
+	all []*Producer
+	// refused is the code of the latest failure to connect, or empty after a success.
+	refused problem.Code
+	retryAt time.Time
+}
+
+// NewWorker returns the worker of one producer. It prefers the earlier ones of all as stand-ins.
+func NewWorker(own *Producer, all []*Producer) *Worker { return &Worker{own: own, all: all} }
+
+// Publish is Producer.Publish.
+func (w *Worker) Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
+	return w.choose(ctx, deadline).Publish(ctx, b, deadline)
+}
+
+// choose leaves it to the worker's own producer to report an outage if no producer is connected.
+func (w *Worker) choose(ctx context.Context, deadline *event.Deadline) *Producer {
+	if w.own.isConnected.Load() || w.firstConnected() == w.own {
+		return w.own
+	}
+	if time.Now().Before(w.retryAt) {
+		return w.firstConnected()
+	}
+	found, isProblem := errors.AsType[*problem.Problem](w.own.connect(ctx, deadline))
+	if !isProblem {
+		w.refused = ""
+		return w.own
+	}
+	if found.Code != w.refused && ctx.Err() == nil {
+		w.own.config.Log.Warn("no further connection, work continues on the open ones", "dependency", "broker", "code", found.Code, "error", found)
+	}
+	w.refused, w.retryAt = found.Code, time.Now().Add(reconnectPause)
+	return w.firstConnected()
+}
+
+// firstConnected returns the worker's own producer if none is connected.
+func (w *Worker) firstConnected() *Producer {
+	if i := slices.IndexFunc(w.all, func(p *Producer) bool { return p.isConnected.Load() }); i >= 0 {
+		return w.all[i]
+	}
+	return w.own
+}
+
+// connect opens the session ahead of a batch, and leaves half of the batch's time to a stand-in.
+func (p *Producer) connect(ctx context.Context, deadline *event.Deadline) error {
+	half := event.NewDeadline(time.Now().Add(time.Until(deadline.Time()) / 2))
+	if half.Passed() {
+		return context.DeadlineExceeded
+	}
+	ctx, release, err := p.acquire(ctx, half)
+	if err != nil {
+		return err
+	}
+	defer release()
+	if err := p.open(ctx, half); err != nil {
+		found := wire.ProblemOf("connect", err)
+		p.noteRefusedLogin(found)
+		p.discard()
+		return found
+	}
+	return nil
+}
