@@ -19,8 +19,8 @@ const confirmRecoveryAfter = 15 * time.Second
 // the circuit breaker resets after each check and trips with the next batch, ten times a second.
 // So once a failure has come back, it counts as over only when a batch is recorded as published,
 // or when it has stayed away for confirmRecoveryAfter. Claims do not wait for that.
-func Steady(next pipeline.Observer) pipeline.Observer {
-	return (&steady{next: pipeline.Observers(next)}).observe
+func Steady(next ...pipeline.Observer) pipeline.Observer {
+	return (&steady{next: pipeline.Observers(next...)}).observe
 }
 
 type steady struct {

@@ -39,7 +39,7 @@ func TestRecoveryIsReportedOnceItIsConfirmed(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var text bytes.Buffer
 				tracker := NewTracker(report.Report{}, 10)
-				observe := Steady(pipeline.Observers(tracker.Observe, logHealth(slog.New(slog.NewTextHandler(&text, nil)))))
+				observe := Steady(tracker.Observe, logHealth(slog.New(slog.NewTextHandler(&text, nil))))
 				for _, notice := range c.notices {
 					time.Sleep(5 * time.Second)
 					observe(notice)

@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// The trigger refuses only the entry of a batch, so every health check passes.
+// The trigger refuses only an entry of some size, so the trial write of the health check passes.
 func TestAuditedRelayNamesAFailingJournalWriteSteadily(t *testing.T) {
 	t.Parallel()
 	for condition, details := range map[string][]string{"disk_full": {problem.DetailDiskFull}, "io_error": nil} {
@@ -23,7 +23,7 @@ func TestAuditedRelayNamesAFailingJournalWriteSteadily(t *testing.T) {
 			r := f.start()
 			f.publishMore()
 			f.exec(`CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE ` + condition + `; END $$;
-				CREATE TRIGGER refuse BEFORE UPDATE ON relayfleet_journal FOR EACH ROW WHEN (NEW.entry IS NOT NULL) EXECUTE FUNCTION refuse()`)
+				CREATE TRIGGER refuse BEFORE UPDATE ON relayfleet_journal FOR EACH ROW WHEN (length(NEW.entry) > 100) EXECUTE FUNCTION refuse()`)
 			f.commitEvents(f.onAllShards())
 
 			r.await("a failure that lasts", func(c report.Report) bool {
