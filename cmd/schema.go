@@ -60,6 +60,9 @@ rolled back. The exit status is 1 if a problem would keep relays from working.`,
 			}
 			defer end()
 			found, err := checker.Watch(c.Context(), watch)
+			if err == nil {
+				found, err = checker.WithDestination(c.Context(), found, s)
+			}
 			if err != nil {
 				return err
 			}
@@ -115,7 +118,9 @@ batches, and for --existing-rows skip.`,
 			case !missing && left.Refusal() != nil:
 				return errors.Join(writeReport(c.ErrOrStderr(), "text", left), fmt.Errorf("nothing was changed, because the table cannot serve: %w", left.Refusal()))
 			case !changes.DryRun:
-				return errors.Join(writeReport(c.ErrOrStderr(), "text", left), verdict(left))
+				// The table is made, so a record that refuses the fleet is shown, and fails no migration.
+				shown, _ := checker.WithDestination(c.Context(), left, s)
+				return errors.Join(writeReport(c.ErrOrStderr(), "text", shown), verdict(left))
 			case !missing:
 				fmt.Fprintln(c.ErrOrStderr(), "nothing is missing")
 			}

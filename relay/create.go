@@ -86,6 +86,9 @@ func ensureTopic(ctx context.Context, producer *publish.Producer, topic publish.
 		return producer.EnsureTopic(ctx, topic)
 	}
 	if err = producer.Probe(ctx); err != nil && Diagnose(pipeline.Broker, err).Code == problem.TopicMissing {
+		if refused, ok := errors.AsType[*destination.RefusedError](limits.Topic); ok {
+			refused.Own.ClusterID, _ = producer.ClusterID(ctx) // The message can do without it.
+		}
 		return false, &problem.Problem{Code: problem.DestinationProtected, Err: limits.Topic}
 	}
 	return false, err

@@ -80,8 +80,8 @@ const (
 	askAgainAfter = 3 * time.Second
 )
 
-// watchBroker notices what an idle relay learns from no send: added partitions, and an outage. A relay that publishes leaves
-// the verdict to its sends.
+// watchBroker notices what an idle relay learns from no send: added partitions, another
+// cluster, and an outage. A relay that publishes leaves the verdict to its sends.
 func (r *Relay) watchBroker(ctx context.Context) {
 	for job.Sleep(ctx, watchBrokerEvery) == nil {
 		r.hasSent.Store(false)
@@ -97,12 +97,12 @@ func (r *Relay) watchBroker(ctx context.Context) {
 func (r *Relay) askBroker(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, askBrokerTimeout)
 	defer cancel()
-	prober := r.producers[r.workers()]
-	if r.settings.Topic != "" {
-		return prober.Probe(ctx)
+	if r.settings.Topic != "" { // Without a topic, each probe would use up a producer id.
+		if err := r.producers[r.workers()].Probe(ctx); err != nil {
+			return err
+		}
 	}
-	_, err := prober.ClusterID(ctx) // Without a topic, each probe would use up a producer id.
-	return err
+	return r.learnCluster(ctx)
 }
 
 const (

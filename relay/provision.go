@@ -40,6 +40,9 @@ func failedStep(step report.ProvisionStep, d pipeline.Dependency, err error) *Pr
 	if unnamed, ok := errors.AsType[*destination.UnnamedError](err); ok {
 		failure.Previous = unnamed.Previous
 	}
+	if refused, ok := errors.AsType[*destination.RefusedError](err); ok {
+		failure.Previous, failure.Refusal = refused.Refusing.Topic, refused.Refusal
+	}
 	return &ProvisionError{failure, fmt.Errorf("%s: %w", d, err)}
 }
 
@@ -152,7 +155,7 @@ func ProvisionTopic(ctx context.Context, s settings.Settings, topic publish.NewT
 		return nil
 	case err == nil:
 		return nil
-	case publish.IsCreationRefused(err), errors.As(err, new(*destination.UnnamedError)):
+	case publish.IsCreationRefused(err), Diagnose(pipeline.Broker, err).Code == problem.DestinationProtected:
 		return failedStep(report.StepTopic, pipeline.Broker, err)
 	default:
 		return failedStep(report.StepBroker, pipeline.Broker, err)

@@ -130,8 +130,8 @@ func (r *Relay) openProducers(c publish.Config) (err error) {
 		r.observe(pipeline.PartitionsChanged{Count: count, Previous: previous})
 	})
 	r.limits = publish.NewClusterState(c.Topic, r.settings.Retry.MaxBackoff())
-	c.Cluster = r.limits
 	c.Log = r.log
+	c.Cluster, c.AdmitCluster = r.limits, r.admitCluster
 	if c.Credentials, err = publish.NewCredentials(c); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/destination"
@@ -38,7 +39,7 @@ func (r *Relay) keepTable(ctx context.Context) error {
 	}
 	status := r.destination.Status()
 	r.observe(pipeline.OwnershipChecked{Ownership: report.Ownership{
-		OtherFleet: r.otherFleet.name, Refusing: status.Refusing, CannotRecord: status.CannotRecord,
+		OtherFleet: r.otherFleet.name, Refusal: status.Refusal, CannotRecord: status.CannotRecord,
 	}})
 	return err
 }
@@ -90,16 +91,35 @@ func (r *Relay) lookForOtherFleet(ctx context.Context, isOwner bool) {
 
 // checkBroker is the health check of the broker. It precedes the first claim, and so does the record of a protected fleet.
 func (r *Relay) checkBroker(ctx context.Context) error {
-	prober := r.producers[r.workers()]
-	if err := prober.Probe(ctx); err != nil {
+	if err := r.producers[r.workers()].Probe(ctx); err != nil {
 		return err
 	}
-	id, err := prober.ClusterID(ctx)
-	if err != nil {
+	if err := r.learnCluster(ctx); err != nil {
 		return err
 	}
-	r.destination.SetClusterID(id)
 	r.recordDestination(ctx)
+	return nil
+}
+
+// learnCluster asks for the id of the cluster, which can be replaced at any time.
+func (r *Relay) learnCluster(ctx context.Context) error {
+	id, err := r.producers[r.workers()].ClusterID(ctx)
+	if err == nil {
+		r.destination.SetClusterID(id)
+	}
+	return err
+}
+
+// admitCluster precedes the first event on each connection to a broker. It needs the database only
+// if the cluster is another than before. After a refusal, the next keepTable gives the table up.
+func (r *Relay) admitCluster(ctx context.Context, id string) error {
+	r.destination.SetClusterID(id)
+	if !r.destination.Allows(id) {
+		r.recordDestination(ctx)
+	}
+	if !r.destination.Allows(id) {
+		return problem.WithCode(problem.BrokerFailed, fmt.Errorf("the record in relayfleet_destination has not allowed Kafka cluster %q", id))
+	}
 	return nil
 }
 

@@ -20,7 +20,7 @@ func (o Observation) Ownership(code problem.Code) (found report.Ownership) {
 			found.OtherFleet = seen.OtherFleet
 		}
 		if found.Refusing == nil {
-			found.Refusing = seen.Refusing
+			found.Refusal = seen.Refusal
 		}
 		found.CannotRecord = found.CannotRecord || seen.CannotRecord
 	}
@@ -45,13 +45,23 @@ func clampOwnership(o report.Ownership) *report.Ownership {
 	if o.OtherFleet != nil {
 		o.OtherFleet = new(fleetName.FindString(*o.OtherFleet))
 	}
-	if d := o.Refusing; d != nil {
-		o.Refusing = &report.Destination{
-			Fleet: fleetName.FindString(d.Fleet), ClusterID: ClampName(d.ClusterID), Topic: topicName.FindString(d.Topic),
-			TopicColumn: ClampName(d.TopicColumn), TopicTemplate: ClampName(d.TopicTemplate),
-		}
-	}
+	o.Refusal = ClampRefusal(o.Refusal)
 	return &o
+}
+
+// ClampRefusal leaves out each part of an untrusted refusal that is not a plain name.
+func ClampRefusal(r report.Refusal) report.Refusal {
+	return report.Refusal{Refusing: clampDestination(r.Refusing), Own: clampDestination(r.Own)}
+}
+
+func clampDestination(d *report.Destination) *report.Destination {
+	if d == nil {
+		return nil
+	}
+	return &report.Destination{
+		Fleet: fleetName.FindString(d.Fleet), ClusterID: ClampName(d.ClusterID), Topic: topicName.FindString(d.Topic),
+		TopicColumn: ClampName(d.TopicColumn), TopicTemplate: ClampName(d.TopicTemplate),
+	}
 }
 
 // ClampName returns an untrusted name if it is short and printable, and otherwise "". Messages quote it.

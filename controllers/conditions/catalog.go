@@ -101,8 +101,9 @@ var Catalog = []Condition{
 			{ReasonProvisioning, "False", "The Job runs. An index on a large table takes time.", "Wait. If it lasts, read the Job's log."},
 			{ReasonExistingRows, "False", "Rows of the table may have been published already.", "Set `provision.table.existingRows`; see [existing rows](../guides/tables.md#existing-rows)."},
 			{
-				string(problem.DestinationProtected), "False", "The fleet has published, and its table or topic has a new name that does not exist.",
-				"Correct the name. To [replace the table or topic](../guides/destination.md#change-a-fleets-topic-or-table) on purpose, copy `destination.replaces` from the message.",
+				string(problem.DestinationProtected), "False", "The table or the topic does not exist, and this fleet or another has published with another name.",
+				"If the message names another fleet, a copy of it needs a table of its own. Otherwise correct the name. " +
+					"Only to [replace the table or topic](../guides/destination.md#change-a-fleets-topic-or-table) on purpose, copy `destination.replaces` from the message.",
 			},
 			{ReasonProvisionFailed, "False", "The database or the broker refuses a change.", "Follow the message, and read the Job's log."},
 			{ReasonPodPending, "False", "The Job's pod does not start.", "Check its events for problems with the image, nodes or volumes."},

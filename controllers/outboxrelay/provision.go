@@ -195,6 +195,7 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	}
 	failure := result.ProvisionFailure
 	failure.Details, failure.Previous = backlog.ClampDetails(failure.Details), backlog.ClampName(failure.Previous)
+	failure.Refusal = backlog.ClampRefusal(failure.Refusal)
 	remedy := remedies.Provision(&s.relay.Spec, failure)
 	message := fmt.Sprintf("Job %q has failed and will be repeated: %s", job.Name, remedy.Message)
 	s.recordProvisionFailure(remedy.Reason, message, remedy.Recovery)

@@ -30,7 +30,10 @@ type fleetHealth struct {
 
 // message omits the number of affected relays: a large fleet is sampled, so it changes with each poll.
 func (h fleetHealth) message(spec *v1alpha1.OutboxRelaySpec, row problem.Row) string {
-	text := remedies.Message(row, spec, h.details)
+	return h.withExtent(remedies.Message(row, spec, h.details))
+}
+
+func (h fleetHealth) withExtent(text string) string {
 	if h.affected < h.answered {
 		text = "some of the relays: " + text
 	}

@@ -23,6 +23,9 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionUnknown, conditions.ReasonSuspended, "the fleet is suspended")
 	case verdict.IsStalled():
 		reason, message := remedies.NotPublishing(&s.relay.Spec, verdict)
+		if verdict.Cause == problem.DestinationProtected {
+			message = problem.Publishing.Row(verdict.Code).Message + ": " + s.refusalMessage()
+		}
 		set(metav1.ConditionFalse, reason, message)
 	case verdict.Code == problem.OK:
 		set(metav1.ConditionTrue, conditions.ReasonProgressing, "the relays' probes find no stall")

@@ -24,7 +24,7 @@ import (
 func (s *relayScope) ownershipHealth() fleetHealth {
 	h := combineHealth(s.observation, func(r report.Report) report.Health { return r.Table })
 	switch h.code {
-	case problem.OK, problem.Unchecked, problem.RelaysOfBefore:
+	case problem.OK, problem.Unchecked, problem.RelaysOfBefore, problem.DestinationProtected:
 	case problem.TableOwnedBy:
 		h.details = nil
 		if s.owner != "" {
@@ -33,11 +33,6 @@ func (s *relayScope) ownershipHealth() fleetHealth {
 			h.code = problem.RelaysOfBefore
 		} else if name := valueOf(s.observation.Ownership(h.code).OtherFleet); strings.Contains(name, "/") { // An earlier version names its pod.
 			h.details = []string{name}
-		}
-	case problem.DestinationProtected:
-		h.details = nil
-		if record := s.observation.Ownership(h.code).Refusing; record != nil {
-			h.details = []string{record.TakeOverAdvice("spec.destination.replaces")}
 		}
 	default: // Database problems have their own conditions.
 		h.code, h.details = problem.TableNotOwned, nil
@@ -87,6 +82,11 @@ func ownershipMessage(spec *v1alpha1.OutboxRelaySpec, h fleetHealth) string {
 	return h.message(spec, problem.Ownership.Row(h.code))
 }
 
+func (s *relayScope) refusalMessage() string {
+	refusal := s.observation.Ownership(problem.DestinationProtected).Refusal
+	return remedies.Refusal(&s.relay.Spec, client.ObjectKeyFromObject(s.relay).String(), refusal)
+}
+
 func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionTableOwned, value, reason, message)
@@ -94,8 +94,10 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	spec, seen := &s.relay.Spec, s.observation.Ownership(problem.OK)
 	table, isUnprotected := "table "+remedies.TableName(spec), spec.Destination.IsProtected() && !s.isProtectionInEffect()
 	switch h := s.ownershipHealth(); {
-	case h.code == problem.TableOwnedBy || h.code == problem.DestinationProtected:
+	case h.code == problem.TableOwnedBy:
 		set(metav1.ConditionFalse, string(h.code), ownershipMessage(spec, h))
+	case h.code == problem.DestinationProtected:
+		set(metav1.ConditionFalse, string(h.code), h.withExtent(s.refusalMessage()))
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction && isUnprotected:
 		set(metav1.ConditionUnknown, conditions.ReasonDestinationUnprotected, "the destination of "+table+" is not protected: "+s.protectionAdvice())
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction:

@@ -53,8 +53,6 @@ func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) stri
 			return sessionList(" of ", details)
 		case "{owner}":
 			return ownerName(details)
-		case "{takeOver}":
-			return takeOverAdvice(details)
 		case "{channel}":
 			return ChannelName(spec)
 		case "{brokers}":
@@ -127,12 +125,15 @@ func ownerName(details []string) string {
 	}
 }
 
-// takeOverAdvice takes the advice for the recorded destination as the only detail.
-func takeOverAdvice(details []string) string {
-	if len(details) == 0 {
-		return "to take the table over on purpose, set spec.destination.replaces as the relays' log says"
+// Refusal explains why another fleet's record keeps the fleet, given as namespace/name, from its table.
+func Refusal(spec *v1alpha1.OutboxRelaySpec, fleet string, r report.Refusal) string {
+	if r.Refusing == nil {
+		return Message(problem.Ownership.Row(problem.DestinationProtected), spec, nil)
 	}
-	return details[0]
+	if r.Own == nil { // The relay is of an earlier version, and the spec tells only the topic.
+		r.Own = &report.Destination{Fleet: fleet, Topic: spec.Topic, TopicColumn: r.Refusing.TopicColumn, TopicTemplate: r.Refusing.TopicTemplate}
+	}
+	return r.Cause(TableName(spec)) + "; " + r.Advice("spec.destination.replaces")
 }
 
 // ChannelName names the spec's channel of notifications in a message.

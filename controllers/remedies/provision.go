@@ -32,6 +32,8 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 	switch {
 	case f.Step == report.StepSameDatabase:
 		return failed(problem.NeedsUser, "spec.provision.table.ownerURIFrom names another database than spec.database: correct one of them")
+	case f.Code == problem.DestinationProtected && f.Refusing != nil:
+		return Remedy{string(f.Code), problem.NeedsUser, Refusal(spec, "", f.Refusal)} // A Job reports its fleet's name.
 	case f.Code == problem.DestinationProtected:
 		return Remedy{string(f.Code), problem.NeedsUser, unnamedPredecessor(spec, f)}
 	case f.Step == report.StepTopic && f.Code == problem.TopicForbidden:

@@ -100,7 +100,7 @@ func CauseOf(p report.Publishing) (row problem.Row, isKnown bool) {
 // NotPublishing returns the reason and the message of the condition Publishing for a fleet that does not publish.
 func NotPublishing(spec *v1alpha1.OutboxRelaySpec, p report.Publishing) (reason, message string) {
 	symptom := problem.Publishing.Row(p.Code).Message
-	if p.Cause == problem.TableOwnedBy || p.Cause == problem.DestinationProtected {
+	if p.Cause == problem.TableOwnedBy {
 		p.Details = nil // The report has the owner's tag, and the message needs its name.
 	}
 	_, isCausedByWarning := p.Cause.Warning()

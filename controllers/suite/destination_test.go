@@ -35,9 +35,21 @@ func TestRefusedFleetIsToldWhatToWrite(t *testing.T) {
 	f.markDeployed(0)
 	c := f.waitFor(v1alpha1.ConditionTableOwned, metav1.ConditionFalse, string(problem.DestinationProtected))
 	require.Contains(t, c.Message, `from fleet "shop/orders" on purpose, write spec.destination.replaces: {clusterID: "abc", topic: "pay", topicFrom: {column: "topic"}}`)
+	require.Regexp(t, `^table "public.outbox" belongs to fleet "shop/orders", .* topic "pay", but this fleet has topic "orders.events"; a copy needs a table of its own`, c.Message)
 	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, string(problem.DestinationProtected))
 	f.waitForDecision(scaling.TableOwnedBy, 1)
 	require.Equal(t, status.FailedStatus, f.kstatus())
+
+	f.setReport(o, pod, func(r *report.Report) {
+		r.State, r.Table = report.Waiting, report.Health{Code: problem.DestinationProtected}
+		r.Publishing = report.Publishing{Code: problem.TableUnusable, Cause: problem.DestinationProtected, Dependency: "table"}
+		r.Ownership.Refusing = &report.Destination{Fleet: "shop/orders", ClusterID: "abc"}
+		r.Ownership.Own = &report.Destination{Fleet: "shop/orders", ClusterID: "xyz"}
+	})
+	for _, condition := range []string{v1alpha1.ConditionTableOwned, v1alpha1.ConditionStalled, v1alpha1.ConditionPublishing} {
+		f.waitForText(condition, string(problem.DestinationProtected),
+			`fleet "shop/orders" with another uid, and is protected for another destination: the record has Kafka cluster "abc", but this fleet has Kafka cluster "xyz"`)
+	}
 
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Destination.Replaces = &v1alpha1.Replaced{Topic: "pay"} })
 	f.setReport(o, pod, func(r *report.Report) {
@@ -102,4 +114,15 @@ func TestProvisionRecordsWhatItCreatesAndExplainsANewName(t *testing.T) {
 	f.endProvision(jobs.job(job.Name, job.UID), 1, `{"step": "Topic", "code": "DestinationProtected", "previous": "orders.events"}`, -time.Hour)
 	f.waitForText(v1alpha1.ConditionStalled, string(problem.DestinationProtected), `write spec.destination.replaces: {topic: "orders.events"}`)
 	require.Equal(t, before, f.deployment().Spec.Template)
+}
+
+func TestProvisionOfACopyNamesTheOriginal(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.create(f.outbox(protected, func(o *v1alpha1.OutboxRelay) { o.Spec.Provision.Topic = &v1alpha1.ProvisionTopic{} }))
+	f.startOperator()
+	f.endProvision(replayFixture{f}.job("orders-provision", ""), 1, `{"step": "Topic", "code": "DestinationProtected", "previous": "prod.events",
+		"refusing": {"fleet": "prod/orders", "topic": "prod.events", "topicTemplate": "line\nbreak"}, "own": {"fleet": "staging/orders", "topic": "orders.events"}}`, 0)
+	f.waitForText(v1alpha1.ConditionStalled, string(problem.DestinationProtected), `table "public.outbox" belongs to fleet "prod/orders", and is protected for another destination: `+
+		`the record has topic "prod.events", but this fleet has topic "orders.events"; a copy needs a table of its own`)
 }

@@ -17,6 +17,11 @@ var destinationMutations = []mutation{
 		test{destination, "TestJudge"},
 	},
 	{
+		"events that go to a replaced cluster before the record is asked",
+		overlay.Change{File: "relay/relay.go", Old: `r.limits, r.admitCluster`, New: `r.limits, nil`},
+		test{"test/integration", "TestRecordDecidesBeforeTheFirstEventToAReplacedCluster"},
+	},
+	{
 		"a refused relay that takes a table without an owner",
 		overlay.Change{File: "relay/outbox/ownership/ownership.go", Old: `(taken == nil || `, New: `taken != nil && (`},
 		test{"relay/outbox/ownership", "TestRelayThatIsNotAdmittedLeavesTheTableFree"},

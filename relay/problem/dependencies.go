@@ -276,10 +276,11 @@ var (
 		Action:  "Delete or suspend one of the two, or correct `spec.table`.",
 	})
 	DestinationProtected = define("DestinationProtected", Row{
-		Dependency: Ownership, Recovery: NeedsUser,
-		Message: "table {table} is protected for another destination, so this fleet does not publish it: correct spec.table, spec.topic or spec.kafka; {takeOver}",
-		Meaning: "Another fleet has recorded another Kafka cluster, `topic` or `topicFrom` for the table.",
-		Action:  "Correct the spec. To take the table over on purpose, copy `destination.replaces` from the message.",
+		Dependency: Ownership, Severity: Blocking, Recovery: NeedsUser,
+		Message: "table {table} belongs to another fleet, and is protected for another destination: a copy needs a table of its own; " +
+			"the relays' log names that fleet, and says how to take the table over on purpose",
+		Meaning: "Another fleet has [recorded](../guides/destination.md) another Kafka cluster, `topic` or `topicFrom` for the table. `schema check` compares only the topics.",
+		Action:  "Give a copy of a fleet a table of its own. Only if this fleet replaces the recorded one, as after a rebuild, copy `destination.replaces` from the message.",
 	})
 	RelaysOfBefore = define("RelaysOfBefore", Row{
 		Dependency: Ownership, Recovery: Outage,

@@ -2,6 +2,7 @@ package publish
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"log/slog"
 	"math"
@@ -40,6 +41,9 @@ type Config struct {
 	Credentials *wire.Credentials
 	Partitions  *Partitions
 	Cluster     *ClusterState
+	// AdmitCluster gets the id of a connection's cluster before that connection gets a record. Its
+	// error is a *Problem, and leaves the events unsent. With nil, every cluster is admitted.
+	AdmitCluster func(ctx context.Context, id string) error
 
 	// maxRequestBytes limits the batches of one produce request, before compression.
 	maxRequestBytes int

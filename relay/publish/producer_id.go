@@ -152,6 +152,9 @@ func (d *delivery) identify(ctx context.Context, s *session, broker *sarama.Brok
 	slices.Sort(names)
 	names = s.topicsToAsk(slices.Compact(names))
 	found, failed, err := s.client.AskCluster(ctx, broker, names)
+	if err == nil && d.config.AdmitCluster != nil {
+		err = d.config.AdmitCluster(ctx, found.ID)
+	}
 	if err != nil {
 		return nil, err
 	}

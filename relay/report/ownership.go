@@ -10,8 +10,8 @@ type Ownership struct {
 	// OtherFleet is nil unless another fleet waits for the relay's table, or owns the table for which the relay waits. It is
 	// namespace/name, or empty for a fleet without a name.
 	OtherFleet *string `json:"otherFleet,omitempty"`
-	// Refusing is the record that keeps the relay from the table, with the code DestinationProtected.
-	Refusing *Destination `json:"refusing,omitempty"`
+	// Refusal is set with the code DestinationProtected.
+	Refusal
 	// CannotRecord says that the fleet is protected and cannot record its destination.
 	CannotRecord bool `json:"cannotRecord,omitempty"`
 }
@@ -25,20 +25,73 @@ type Destination struct {
 	TopicTemplate string `json:"topicTemplate,omitempty"`
 }
 
-// TakeOverAdvice names the recorded fleet, and gives the YAML that the field at path needs to replace the record.
-func (d Destination) TakeOverAdvice(path string) string {
+// Refusal is another fleet's record that keeps a fleet from the table. Relays, Jobs, the schema
+// check and the operator all word it with Cause and Advice, which need both fields.
+type Refusal struct {
+	Refusing *Destination `json:"refusing,omitempty"`
+	// Own is what the refused fleet has instead. Its ClusterID is empty until the broker has named
+	// it. Earlier versions do not report Own.
+	Own *Destination `json:"own,omitempty"`
+}
+
+// Cause names the recorded fleet, the table, and the parts of the destination that differ. The
+// table's name is quoted already.
+func (r Refusal) Cause(table string) string {
+	var recorded, own []string
+	compare := func(inRecord, inFleet string) {
+		if inRecord != inFleet {
+			recorded, own = append(recorded, inRecord), append(own, inFleet)
+		}
+	}
+	if r.Own.ClusterID != "" {
+		compare(describePart("Kafka cluster", r.Refusing.ClusterID), describePart("Kafka cluster", r.Own.ClusterID))
+	}
+	compare(describePart("topic", r.Refusing.Topic), describePart("topic", r.Own.Topic))
+	compare(r.Refusing.describeTopicFrom(), r.Own.describeTopicFrom())
+	owner := DescribeFleet(r.Refusing.Fleet)
+	if r.Refusing.Fleet != "" && r.Refusing.Fleet == r.Own.Fleet {
+		owner += " with another uid"
+	}
+	difference := "the record has another Kafka cluster or topicFrom than this fleet"
+	if len(recorded) > 0 {
+		difference = fmt.Sprintf("the record has %s, but this fleet has %s", strings.Join(recorded, " and "), strings.Join(own, " and "))
+	}
+	return fmt.Sprintf("table %s belongs to %s, and is protected for another destination: %s", table, owner, difference)
+}
+
+func describePart(part, value string) string {
+	if value == "" {
+		return "no " + part
+	}
+	return fmt.Sprintf("%s %q", part, value)
+}
+
+func (d Destination) describeTopicFrom() string {
+	if d.TopicTemplate != "" {
+		return describePart("topicFrom template", d.TopicTemplate)
+	}
+	return describePart("topicFrom column", d.TopicColumn)
+}
+
+// Advice ends with the YAML that the field at path needs to replace the record. It warns a copy
+// first, because a copy that writes this YAML takes the events of its original.
+func (r Refusal) Advice(path string) string {
 	var fields []string
 	for _, field := range []struct{ format, value string }{
-		{"clusterID: %q", d.ClusterID},
-		{"topic: %q", d.Topic},
-		{"topicFrom: {column: %q}", d.TopicColumn},
-		{"topicFrom: {template: %q}", d.TopicTemplate},
+		{"clusterID: %q", r.Refusing.ClusterID},
+		{"topic: %q", r.Refusing.Topic},
+		{"topicFrom: {column: %q}", r.Refusing.TopicColumn},
+		{"topicFrom: {template: %q}", r.Refusing.TopicTemplate},
 	} {
 		if field.value != "" {
 			fields = append(fields, fmt.Sprintf(field.format, field.value))
 		}
 	}
-	return fmt.Sprintf("to take the table from %s on purpose, write %s: {%s}", DescribeFleet(d.Fleet), path, strings.Join(fields, ", "))
+	purpose := "to take the table from " + DescribeFleet(r.Refusing.Fleet) + " on purpose"
+	if r.Refusing.Fleet == r.Own.Fleet {
+		purpose = "if this is that fleet, rebuilt or changed on purpose"
+	}
+	return fmt.Sprintf("a copy needs a table of its own, or it takes the original's events; %s, write %s: {%s}", purpose, path, strings.Join(fields, ", "))
 }
 
 // DescribeFleet names a fleet in a message.

@@ -16,6 +16,8 @@ type ProvisionFailure struct {
 	Details []string `json:"details,omitempty"`
 	// Previous comes with the code DestinationProtected. It is the table or topic that destination.replaces must name.
 	Previous string `json:"previous,omitempty"`
+	// Refusal is set beside Previous if another fleet has recorded that topic.
+	Refusal
 }
 
 // Created says what a Job has created, also if it has failed afterwards.

@@ -288,7 +288,7 @@ func Encode(r Report) ([]byte, error) {
 	}
 	if len(data) > MaxBytes && r.Ownership != nil && r.Ownership.Refusing != nil { // The log has the record too.
 		r.Ownership = new(*r.Ownership)
-		r.Ownership.Refusing = nil
+		r.Ownership.Refusal = Refusal{}
 		return Encode(r)
 	}
 	if len(data) > MaxBytes {

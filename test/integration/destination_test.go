@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/destination"
@@ -18,6 +21,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // newProtectedFleet has a second topic, with the suffix "-copy". Its database has no table of destinations yet.
@@ -135,6 +139,7 @@ func TestTableChangesItsDestinationOnlyOnPurpose(t *testing.T) {
 	output, err := f.publishOne()
 	require.Error(t, err)
 	require.EqualValues(t, 1, f.count("true"))
+	require.Regexp(t, `with another uid, .* Kafka cluster "production", but this fleet has Kafka cluster "[\w-]+"; a copy needs a table of its own.* rebuilt`, output)
 	advice := regexp.MustCompile(`write destination\.replaces: (\{clusterID: "production".*\})`).FindStringSubmatch(output)
 	require.NotNil(t, advice, output)
 	require.NoError(t, yaml.UnmarshalStrict([]byte(advice[1]), &f.settings.Destination.Replaces))
@@ -218,6 +223,100 @@ func TestFleetThatHasPublishedCreatesNoNewName(t *testing.T) {
 	f.settings.Table, f.settings.Destination.Replaces.Table = settings.Table{Schema: "public", Name: "outbx"}, "outbox"
 	require.Equal(t, report.Created{Table: true}, provision().Created)
 	f.requireDrains()
+}
+
+func TestEveryCommandTellsACopyWhoseTableItHas(t *testing.T) {
+	t.Parallel()
+	f := newProtectedFleet(t)
+	f.applySchema()
+	f.requireDrains()
+	f.settings.Topic = f.name + "-staging"
+	output, err := f.runCommand("schema", "check")
+	require.NoError(t, err, "the recorded fleet may change its topic: %s", output)
+	f.settings.Fleet = settings.Fleet{Namespace: "staging", Name: f.name, UID: "uid-of-the-copy"}
+	output, err = f.runCommand("schema", "check", "--topic", f.name)
+	require.NoError(t, err, "another fleet may have the same destination: %s", output)
+	data, err := exec.CommandContext(t.Context(), f.binary, "schema", "check", "--database-url", f.uri()).CombinedOutput()
+	require.NoError(t, err, "a check without a topic judges no destination: %s", data)
+
+	result := filepath.Join(f.dir, "result")
+	for _, command := range [][]string{
+		{"provision", "--create-topic", "--result", result},
+		{"relay", "--create", "--drain", "--listen=", "--metrics-listen="},
+		{"relay", "--drain", "--listen=", "--metrics-listen=", "--topic", f.name + "-copy"},
+		{"schema", "check"},
+		{"schema", "apply", "--uri-file", filepath.Join(f.dir, "owner-uri")},
+	} {
+		output, err := f.runCommand(command...)
+		require.Equal(t, command[1] == "apply", err == nil, output)
+		require.Regexp(t, `table "public.outbox" belongs to fleet "shop/`+f.name+`", .* the record has topic "`+f.name+
+			`", but this fleet has topic "`+f.name+`-\w+";?\s+a copy needs a table of its own`, output)
+		require.NotContains(t, output, "nothing is wrong")
+	}
+	var failure report.ProvisionFailure
+	require.NoError(t, json.Unmarshal([]byte(read(t, result)), &failure))
+	require.Equal(t, f.name, failure.Previous, "an earlier operator reads only this")
+	require.Equal(t, "shop/"+f.name, failure.Refusing.Fleet)
+	require.Equal(t, failure.Refusing.ClusterID, failure.Own.ClusterID)
+
+	f.settings.Destination.Replaces.Topic = f.name
+	output, err = f.runCommand("schema", "check")
+	require.NoError(t, err, output)
+}
+
+// The address leads to the next cluster at once, so no health check fails in between.
+func TestRecordDecidesBeforeTheFirstEventToAReplacedCluster(t *testing.T) {
+	t.Parallel()
+	for name, isRecorded := range map[string]bool{"the recorded fleet has no name": true, "the record is another fleet's": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newProtectedFleet(t)
+			f.settings.Delivery = settings.ExactlyOnce
+			f.applySchema()
+			var requests, unrecorded atomic.Int64
+			startCluster := func(id string) string {
+				cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id), kfake.SeedTopics(1, f.name))
+				require.NoError(t, err)
+				t.Cleanup(cluster.Close)
+				cluster.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
+					var recorded string
+					if f.owner.QueryRow(t.Context(), "SELECT cluster_id FROM relayfleet_destination").Scan(&recorded) != nil || recorded != id {
+						unrecorded.Add(1)
+					}
+					requests.Add(1)
+					return nil, nil, false
+				})
+				return cluster.ListenAddrs()[0]
+			}
+			address := testnet.NewKafkaProxy(t, startCluster("first"))
+			f.settings.Kafka.BootstrapServers = []string{address.Address()}
+			if !isRecorded {
+				f.requireDrains()
+				f.settings.Destination.Protect = nil
+			}
+			f.settings.Fleet = settings.Fleet{}
+			r := f.start()
+			const isDrained = "SELECT count(*) = 0 FROM outbox"
+			f.produce(10)
+			require.True(t, f.becomesTrue(isDrained, soon))
+
+			before := requests.Load()
+			require.NoError(t, address.SetUpstream(startCluster("second")))
+			f.produce(10)
+			if isRecorded {
+				require.True(t, f.becomesTrue(isDrained, soon))
+				require.NoError(t, r.Signal(syscall.SIGTERM))
+				require.Zero(t, r.awaitExit())
+				f.requireDrains()
+				require.Greater(t, requests.Load(), before)
+			} else {
+				r.awaitTable(problem.DestinationProtected)
+				require.Equal(t, before, requests.Load())
+				require.True(t, f.becomesTrue("SELECT bool_and(failed_at IS NULL AND coalesce(attempts, 0) = 0) AND count(*) > 0 FROM outbox", 0))
+			}
+			require.Zero(t, unrecorded.Load(), "requests to a cluster that the record did not name")
+		})
+	}
 }
 
 func TestFleetThatTurnsProtectionOnHasAlreadyPublished(t *testing.T) {

@@ -10,8 +10,10 @@
 //	what destination.replaces has  may publish        records itself            deletes it
 //	anything else                  is refused
 //
-// A fleet is the UID of its OutboxRelay. Without the operator it is its namespace and name, and a fleet without those is never
-// the recorded one.
+// A fleet is the UID of its OutboxRelay. Without the operator it is its namespace and name. A relay
+// without those is the recorded fleet only from when it has recorded itself until it exits. So it
+// follows a cluster that is replaced under it, as other fleets do, but a copy of its settings file
+// whose address leads to another cluster is refused.
 //
 // # Invariants
 //
@@ -22,6 +24,9 @@
 //     that start together one thus loses, and is refused by its next Confirm.
 //  4. A fleet records a destination only after the broker has passed its health check. A rollout to a missing topic records nothing.
 //  5. A missing table of destinations, or a missing grant, stops no fleet.
+//  6. No event goes to a cluster before Confirm has judged the record for that cluster's id. The
+//     publisher asks Allows for each connection, because an address can lead to another cluster
+//     without any failed health check.
 //
 // During a rollout that changes the topic, previous and new relays each write their own destination. Confirm repeats after
 // ConfirmEvery, so the record ends up with the destination of the relays that stay.

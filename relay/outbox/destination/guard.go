@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,8 +29,10 @@ type Guard struct {
 	// own is the record that this fleet wants, without the cluster id and HasPublished, which the relay learns later.
 	own record
 	// clusterID is nil until the broker has passed a health check.
-	clusterID    atomic.Pointer[string]
-	hasPublished atomic.Bool
+	clusterID atomic.Pointer[string]
+	// allowedCluster is the last cluster id that Confirm has let pass, or nil.
+	allowedCluster atomic.Pointer[string]
+	hasPublished   atomic.Bool
 
 	mu sync.Mutex
 	// related are the outbox and the tables that share rows with it.
@@ -37,13 +40,15 @@ type Guard struct {
 	// confirmed is the wanted record at confirmedAt, the time of the last Confirm that has finished.
 	confirmed   record
 	confirmedAt time.Time
-	status      Status
+	// recordedCluster is the cluster id that the record had when it last named this fleet, or nil.
+	recordedCluster *string
+	status          Status
 }
 
 // Status is the result of the latest Admit or Confirm.
 type Status struct {
-	// Refusing is the record that keeps the relay from the table, or nil.
-	Refusing *report.Destination
+	// Refusal is zero unless a record keeps the relay from the table.
+	Refusal report.Refusal
 	// CannotRecord says that the fleet is protected, and that the table of destinations is missing or refuses the write.
 	CannotRecord bool
 }
@@ -53,8 +58,14 @@ func New(db *postgres.DB, s settings.Settings) *Guard {
 	return &Guard{db: db, options: s.Destination, own: recordOf(s)}
 }
 
-// SetClusterID takes the id that the broker has named after a health check.
+// SetClusterID takes the id that a broker has named last.
 func (g *Guard) SetClusterID(id string) { g.clusterID.Store(&id) }
+
+// Allows says whether Confirm has found that events may go to this cluster. It never waits.
+func (g *Guard) Allows(clusterID string) bool {
+	allowed := g.allowedCluster.Load()
+	return allowed != nil && *allowed == clusterID
+}
 
 // SetPublished says that the relay has published an event.
 func (g *Guard) SetPublished() { g.hasPublished.Store(true) }
@@ -76,7 +87,8 @@ func (g *Guard) Admit(ctx context.Context, related []outbox.Table) error {
 	if err != nil {
 		return err
 	}
-	return g.judgeAll(found.of(related))
+	own, knowsCluster := g.wanted()
+	return g.judgeAll(found.of(related), own, knowsCluster)
 }
 
 // Confirm is for a relay that owns the table. It judges the record again and brings it up to date, with the errors of Admit.
@@ -85,7 +97,7 @@ func (g *Guard) Confirm(ctx context.Context) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	wanted, knowsCluster := g.wanted()
-	if !knowsCluster || wanted == g.confirmed && time.Since(g.confirmedAt) < ConfirmEvery {
+	if !knowsCluster || wanted == g.confirmed && g.Allows(wanted.ClusterID) && time.Since(g.confirmedAt) < ConfirmEvery {
 		return nil
 	}
 	found, err := g.read(ctx, g.related, nearOutbox)
@@ -93,14 +105,23 @@ func (g *Guard) Confirm(ctx context.Context) error {
 		return err
 	}
 	found.records = found.of(g.related)
-	if err := g.judgeAll(found.records); err != nil {
+	if err := g.judgeAll(found.records, wanted, knowsCluster); err != nil {
 		return err
+	}
+	// If the record would refuse the relay after a restart, no event may precede the write.
+	needsWrite := slices.ContainsFunc(found.records, func(r record) bool { return judge(r, wanted, g.options.Replaces) == refused })
+	if !needsWrite {
+		g.allowedCluster.Store(&wanted.ClusterID)
 	}
 	err = g.update(ctx, found, wanted)
 	isRefused := errors.Is(err, errNoTable) || errors.As(err, new(*pgconn.PgError))
-	if err != nil && !isRefused {
+	if err != nil && (!isRefused || needsWrite) {
 		return err
 	}
+	if err == nil && g.options.IsProtected() {
+		g.recordedCluster = &wanted.ClusterID
+	}
+	g.allowedCluster.Store(&wanted.ClusterID)
 	g.status.CannotRecord = isRefused && g.options.IsProtected()
 	g.confirmed, g.confirmedAt = wanted, time.Now()
 	return nil
@@ -115,24 +136,51 @@ func (g *Guard) wanted() (_ record, knowsCluster bool) {
 	return wanted, id != nil
 }
 
-func (g *Guard) judgeAll(records []record) (err error) {
-	own, knowsCluster := g.wanted()
-	g.status.Refusing = nil
+func (g *Guard) judgeAll(records []record, own record, knowsCluster bool) (err error) {
+	g.status.Refusal = report.Refusal{}
 	for _, found := range records {
+		judged := own
 		if !knowsCluster {
-			own.ClusterID = found.ClusterID // Other topics refuse the relay in any cluster.
+			judged.ClusterID = found.ClusterID // Other topics refuse the relay in any cluster.
 		}
-		switch v := judge(found, own, g.options.Replaces); {
+		switch v := judge(found, judged, g.options.Replaces); {
+		case g.hasRecorded(found):
 		case v == refused:
-			g.status.Refusing = found.reported()
-			return &problem.Problem{Code: problem.DestinationProtected, Err: fmt.Errorf(
-				"the table is protected for another destination: correct the table, the topic or the brokers; %s, in a settings file",
-				g.status.Refusing.TakeOverAdvice("destination.replaces"))}
+			refusal := refusalBy(found, own)
+			g.status.Refusal = refusal.Refusal
+			return &problem.Problem{Code: problem.DestinationProtected, Err: refusal}
 		case v != ofThisFleet && !knowsCluster:
 			err = &problem.Problem{Code: problem.Unchecked, Err: errors.New("the broker has not named its cluster yet")}
 		}
 	}
 	return err
+}
+
+// hasRecorded lets a running relay know its own record, although its fleet has no name.
+func (g *Guard) hasRecorded(found record) bool {
+	return g.recordedCluster != nil && found.ClusterID == *g.recordedCluster && found.hasSameTopics(g.own) &&
+		found.FleetUID == g.own.FleetUID && found.FleetName == g.own.FleetName
+}
+
+// RefusedError says that another fleet has recorded another destination for the table.
+type RefusedError struct {
+	report.Refusal
+
+	table outbox.Table
+}
+
+func refusalBy(found, own record) *RefusedError {
+	return &RefusedError{report.Refusal{Refusing: found.reported(), Own: own.reported()}, found.outbox()}
+}
+
+// Explain returns the two halves of the error's text.
+func (e *RefusedError) Explain() (cause, advice string) {
+	return e.Cause(strconv.Quote(e.table.Schema + "." + e.table.Name)), e.Advice("destination.replaces") + ", in a settings file"
+}
+
+func (e *RefusedError) Error() string {
+	cause, advice := e.Explain()
+	return cause + "; " + advice
 }
 
 var (
@@ -177,19 +225,21 @@ func (g *Guard) record(ctx context.Context, found stored, wanted record) (record
 
 // Limits say what a fleet may not create, because a name that is new to a fleet that has published is probably a typo.
 type Limits struct {
-	// Table and Topic are nil if the fleet may create its table, or its topic.
-	Table, Topic *UnnamedError
+	// Table and Topic are nil if the fleet may create its table, or its topic. Topic is a
+	// *RefusedError if the table is another fleet's, and every other limit is an *UnnamedError.
+	Table, Topic error
 }
 
 // UnnamedError says that the settings do not name the table or topic that a new one would replace.
 type UnnamedError struct {
-	// Key is the key of destination.replaces, and Previous the value that it needs.
-	Key, Previous string
+	// Key is the key of destination.replaces, Previous the value that it needs, and New the name
+	// that the settings have instead.
+	Key, Previous, New string
 }
 
 func (e *UnnamedError) Error() string {
-	return fmt.Sprintf("the fleet has published with %[1]s %[2]q, so it creates no %[1]s of another name: correct the %[1]s, or write destination.replaces.%[1]s: %[2]q"+
-		"; a further fleet needs a fleet.name of its own", e.Key, e.Previous)
+	return fmt.Sprintf("the fleet has published with %[1]s %[2]q, so it does not create %[1]s %[3]q: correct the %[1]s, or write destination.replaces.%[1]s: %[2]q"+
+		"; a further fleet needs a fleet.name and a table of its own", e.Key, e.Previous, e.New)
 }
 
 // CreationLimits says which new names the fleet may not create. A fleet that is not protected has no limits, and needs no query.
@@ -207,10 +257,14 @@ func (g *Guard) CreationLimits(ctx context.Context) (limits Limits, err error) {
 	}
 	named, table := g.options.Replaces, previous.OutboxSchema+"."+previous.OutboxTable
 	if previous.outbox() != g.own.outbox() && named.Table != table && "public."+named.Table != table {
-		limits.Table = &UnnamedError{"table", table}
+		limits.Table = &UnnamedError{"table", table, g.own.OutboxSchema + "." + g.own.OutboxTable}
 	}
-	if !slices.Contains([]string{"", g.own.Topic, named.Topic}, previous.Topic) {
-		limits.Topic = &UnnamedError{"topic", previous.Topic}
+	switch {
+	case slices.Contains([]string{"", g.own.Topic, named.Topic}, previous.Topic):
+	case previous.hasSameFleet(g.own):
+		limits.Topic = &UnnamedError{"topic", previous.Topic, g.own.Topic}
+	default:
+		limits.Topic = refusalBy(previous, g.own)
 	}
 	return limits, nil
 }

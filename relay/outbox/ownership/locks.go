@@ -81,8 +81,8 @@ func summarizeLocks(locks []lock, fleet, configHash uint32) lockHolders {
 	return o
 }
 
-// relatedTables returns the tables that share rows with t, including t, and the root of their partition tree.
-func relatedTables(ctx context.Context, q postgres.Querier, t outbox.Table) (all []outbox.Table, root outbox.Table, err error) {
+// RelatedTables returns the tables that share rows with t, including t, and the root of their partition tree.
+func RelatedTables(ctx context.Context, q postgres.Querier, t outbox.Table) (all []outbox.Table, root outbox.Table, err error) {
 	type row struct {
 		outbox.Table
 		IsRoot bool

@@ -126,7 +126,7 @@ func (o *Ownership) keepWithoutLocks(ctx context.Context) error {
 	if o.heldID != 0 {
 		return nil
 	}
-	related, _, err := relatedTables(ctx, o.db.Pool(), o.config.Table)
+	related, _, err := RelatedTables(ctx, o.db.Pool(), o.config.Table)
 	if err == nil {
 		err = cmp.Or(o.admit(ctx, related), o.checkLeasesExpired(ctx, o.db.Pool()))
 	}
@@ -215,7 +215,7 @@ func (o *Ownership) acquire(ctx context.Context) error {
 		return err
 	}
 	o.endStalledTransactions(ctx) // A stalled claim would keep this relay from the table.
-	related, root, err := relatedTables(ctx, o.conn, o.config.Table)
+	related, root, err := RelatedTables(ctx, o.conn, o.config.Table)
 	if err != nil {
 		return err
 	}
