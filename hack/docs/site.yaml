@@ -77,6 +77,7 @@ nav:
   - operations/kubectl-plugin.md
   - operations/ui.md
   - operations/restore.md
+  - operations/move-kafka.md
   - operations/upgrade.md
   - operations/security.md
   - operations/verify.md
