@@ -26,14 +26,16 @@ type fleetHealth struct {
 	affected, answered int
 	// lasted is the longest time for which a relay has had the problem.
 	lasted time.Duration
+	// explanation replaces the row's message, if the reports tell more than details can hold.
+	explanation string
 }
 
 // message omits the number of affected relays: a large fleet is sampled, so it changes with each poll.
 func (h fleetHealth) message(spec *v1alpha1.OutboxRelaySpec, row problem.Row) string {
-	return h.withExtent(remedies.Message(row, spec, h.details))
-}
-
-func (h fleetHealth) withExtent(text string) string {
+	text := h.explanation
+	if text == "" {
+		text = remedies.Message(row, spec, h.details)
+	}
 	if h.affected < h.answered {
 		text = "some of the relays: " + text
 	}

@@ -24,7 +24,7 @@ import (
 func (s *relayScope) ownershipHealth() fleetHealth {
 	h := combineHealth(s.observation, func(r report.Report) report.Health { return r.Table })
 	switch h.code {
-	case problem.OK, problem.Unchecked, problem.RelaysOfBefore, problem.DestinationProtected:
+	case problem.OK, problem.Unchecked, problem.RelaysOfBefore:
 	case problem.TableOwnedBy:
 		h.details = nil
 		if s.owner != "" {
@@ -34,6 +34,8 @@ func (s *relayScope) ownershipHealth() fleetHealth {
 		} else if name := valueOf(s.observation.Ownership(h.code).OtherFleet); strings.Contains(name, "/") { // An earlier version names its pod.
 			h.details = []string{name}
 		}
+	case problem.DestinationProtected:
+		h.details, h.explanation = nil, s.refusalMessage()
 	default: // Database problems have their own conditions.
 		h.code, h.details = problem.TableNotOwned, nil
 	}
@@ -94,10 +96,8 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	spec, seen := &s.relay.Spec, s.observation.Ownership(problem.OK)
 	table, isUnprotected := "table "+remedies.TableName(spec), spec.Destination.IsProtected() && !s.isProtectionInEffect()
 	switch h := s.ownershipHealth(); {
-	case h.code == problem.TableOwnedBy:
+	case h.code == problem.TableOwnedBy || h.code == problem.DestinationProtected:
 		set(metav1.ConditionFalse, string(h.code), ownershipMessage(spec, h))
-	case h.code == problem.DestinationProtected:
-		set(metav1.ConditionFalse, string(h.code), h.withExtent(s.refusalMessage()))
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction && isUnprotected:
 		set(metav1.ConditionUnknown, conditions.ReasonDestinationUnprotected, "the destination of "+table+" is not protected: "+s.protectionAdvice())
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction:
