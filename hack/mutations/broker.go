@@ -72,6 +72,11 @@ var brokerMutations = []mutation{
 		test{publish, "TestPartThatMayBeAppendedKeepsItsEntry"},
 	},
 	{
+		"a producer id that two workers share",
+		overlay.Change{File: publish + "/producer.go", Old: `err == nil && owner != p`, New: `err == nil && owner == nil`},
+		test{publish, "TestRefusedWorkerUsesAnOpenConnection"},
+	},
+	{
 		"an outage of one topic that costs attempts by shard",
 		overlay.Change{File: "relay/outbox/shards/retries.go", Old: `append(uncounted, s.Uncounted)`, New: `append(uncounted, false)`},
 		test{"relay/outbox/shards", "TestConformance/plain table/an outage of a topic costs no attempt"},

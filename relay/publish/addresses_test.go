@@ -97,11 +97,16 @@ func TestRefusedWorkerUsesAnOpenConnection(t *testing.T) {
 		require.NoError(t, err)
 		requireAll(t, event.Published, outcomes)
 	}
+	lenders, borrowers := &recordingJournal{}, &recordingJournal{}
+	requirePublished(t, connected, lenders.of(numbered(1).Events))
+	_, err := worker.Publish(t.Context(), borrowers.of(numbered(1).Events), event.NewDeadline(time.Now().Add(timeout)))
+	require.NoError(t, err)
+	require.NotEqual(t, lenders.writes[0].Producer.ID, borrowers.writes[0].Producer.ID, "both entries may be open at once")
 	require.Less(t, logins.Load(), int64(batches), "a refused login is not tried for each batch")
 	requireProblem(t, problem.AuthenticationFailed, connected.Credentials().Refresh(t.Context()))
 
 	connected.Close()
-	_, err := send()
+	_, err = send()
 	requireProblem(t, problem.AuthenticationFailed, err)
 	isRestored.Store(true)
 	require.NoError(t, refused.Credentials().Refresh(t.Context()))

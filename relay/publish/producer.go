@@ -65,6 +65,11 @@ func (p *Producer) Credentials() *wire.Credentials { return p.config.Credentials
 // The error is a *Problem if the broker or every topic failed, or else the cause of a cancellation. Refused
 // records, a deadline that had already passed and a process stall are not errors.
 func (p *Producer) Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
+	return p.publishFor(ctx, p, b, deadline)
+}
+
+// publishFor sends the batch of owner, which may be another producer, on the connections of p.
+func (p *Producer) publishFor(ctx context.Context, owner *Producer, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
 	d := newDelivery(p.config, b.Events)
 	d.journal = b.Journal
 	if d.isDone() && !b.IsRepeat() || deadline.Passed() { // A repeat must end its entry.
@@ -72,7 +77,7 @@ func (p *Producer) Publish(ctx context.Context, b event.Batch, deadline *event.D
 	}
 	bounded, release, err := p.acquire(ctx, deadline)
 	if err == nil {
-		p.deliver(bounded, d, deadline)
+		p.deliver(bounded, owner, d, deadline)
 		err = context.Cause(bounded)
 		release()
 	}
@@ -93,10 +98,14 @@ func stalledPast(deadline *event.Deadline) bool {
 	return time.Now().Round(0).Sub(deadline.Time().Round(0)) > stallThreshold
 }
 
-func (p *Producer) deliver(ctx context.Context, d *delivery, deadline *event.Deadline) {
+func (p *Producer) deliver(ctx context.Context, owner *Producer, d *delivery, deadline *event.Deadline) {
 	err := p.open(ctx, deadline)
+	s := p.session
+	if err == nil && owner != p {
+		s, err = s.lendTo(ctx, owner)
+	}
 	if err == nil {
-		err = p.session.prepareProducer(ctx, d.journal)
+		err = s.prepareProducer(ctx, d.journal)
 	}
 	if err != nil {
 		d.recordProblem("connect", err)
@@ -104,18 +113,18 @@ func (p *Producer) deliver(ctx context.Context, d *delivery, deadline *event.Dea
 		p.discard()
 		return
 	}
-	d.plan(ctx, p.session, p.partitioner)
-	if err := d.identifyCluster(ctx, p.session); err != nil {
+	d.plan(ctx, s, p.partitioner)
+	if err := d.identifyCluster(ctx, s); err != nil {
 		d.abandon("identify the cluster", err)
 	}
-	d.run(ctx, p.session)
-	d.endJournal(p.session)
+	d.run(ctx, s)
+	d.endJournal(s)
 	p.noteRefusedLogin(d.problem)
-	if d.discardSession || !p.session.client.IsOpen() {
+	if d.discardSession || !s.client.IsOpen() {
 		p.discard()
 		return
 	}
-	p.session.records.reset()
+	s.records.reset()
 }
 
 // Probe checks that the fleet's topic exists, its leaders are reachable and the broker issues producer ids. A refusal of
@@ -290,7 +299,7 @@ func (p *Producer) open(ctx context.Context, deadline *event.Deadline) error {
 	if err != nil {
 		return err
 	}
-	p.session = &session{config: p.config, client: client, topics: map[string]*wire.Topic{}}
+	p.session = newSession(p.config, client)
 	if err := p.session.bootstrap(ctx); err != nil {
 		return err
 	}

@@ -37,6 +37,26 @@ type session struct {
 	uncompressed bool
 	// records end with the session, because a request that has outlived its deadline may still be reading them.
 	records recordBuffer
+	// borrowers are the sessions of other producers that use this one's connections.
+	borrowers map[*Producer]*session
+}
+
+// lendTo returns a session with the same connections and a producer id of its own. The last batch of
+// this session may still have its entry, and an id must be in one entry only (invariant 4 of package journal).
+func (s *session) lendTo(ctx context.Context, borrower *Producer) (*session, error) {
+	if lent := s.borrowers[borrower]; lent != nil {
+		return lent, nil
+	}
+	lent := newSession(s.config, s.client)
+	if err := lent.initProducerID(ctx); err != nil {
+		return nil, err
+	}
+	s.borrowers[borrower] = lent
+	return lent, nil
+}
+
+func newSession(c Config, client *wire.Client) *session {
+	return &session{config: c, client: client, topics: map[string]*wire.Topic{}, borrowers: map[*Producer]*session{}}
 }
 
 // bootstrap discovers the brokers. It ignores errors of the fleet's topic, which are reported when it is used.

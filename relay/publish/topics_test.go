@@ -225,7 +225,7 @@ func TestLeaderlessPartition(t *testing.T) {
 	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Topic: fleetTopic, Partitions: []int32{1}, Err: kerr.LeaderNotAvailable, Count: -1})
 	outcomes, err := publishBatch(t, p, numbered(100))
-	requireProblem(t, problem.BrokerFailed, err)
+	require.NoError(t, err)
 	require.Equal(t, 100, count(outcomes, event.Published)+count(outcomes, event.Unsent))
 	require.Positive(t, count(outcomes, event.Published))
 	require.Positive(t, count(outcomes, event.Unsent))

@@ -16,7 +16,7 @@ const reconnectPause = 5 * time.Second
 
 // Worker publishes with a producer of its own. A broker can refuse that producer while the
 // connections of others work, for example after a change of the password or at a connection limit.
-// The worker then takes turns on one of those. It is not safe for concurrent use.
+// The worker then takes turns on the connections of one of those. It is not safe for concurrent use.
 type Worker struct {
 	own *Producer
 	all []*Producer
@@ -30,7 +30,7 @@ func NewWorker(own *Producer, all []*Producer) *Worker { return &Worker{own: own
 
 // Publish is Producer.Publish.
 func (w *Worker) Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
-	return w.choose(ctx, deadline).Publish(ctx, b, deadline)
+	return w.choose(ctx, deadline).publishFor(ctx, w.own, b, deadline)
 }
 
 // choose leaves it to the worker's own producer to report an outage if no producer is connected.
