@@ -41,6 +41,10 @@ func TestStatusNamesThePartitionsOfAllRelaysAndHoldsTheSize(t *testing.T) {
 	require.Equal(t, "False TopicUnavailable", string(c.Status)+" "+c.Reason)
 	require.Contains(t, c.Message, `topic "orders.events" refuses records in partitions 0, 2, 5: those events wait and other partitions continue`)
 	require.Equal(t, scaling.Unavailable, sampleOf(s).Broker)
+
+	busy := refusing(2)
+	busy.Busy = &report.Busy{Millis: 50_000, Published: 1000}
+	require.Equal(t, scaling.Available, sampleOf(scopeWith(o, busy)).Broker, "a burst on the working partitions")
 }
 
 func TestWrongTopicIsAWarningWhileOtherTopicsFlow(t *testing.T) {

@@ -143,11 +143,14 @@ const maxKeys = 100
 var credentialCodes = []problem.Code{problem.CredentialsMissing, problem.CredentialsInvalid, problem.AuthenticationFailed, problem.TLSTooWeak}
 
 // publishAvailability is that of the broker, unless no relay can use the schema registry. A new relay has no cache, and would not start.
-// A failing partition or topic counts too, because its events age the backlog at any size of the fleet.
+// A failing partition or topic counts too, because its events age the backlog at any size of the fleet,
+// unless the other events keep a relay busy for half of the time.
 func publishAvailability(o backlog.Observation, fleetTopic string) scaling.Availability {
 	broker, registry := availability(brokerHealth(o)), registryHealth(o)
 	isRegistryDown := registry.affected > 0 && registry.affected == registry.answered && registry.code != problem.SubjectUnavailable
-	if broker == scaling.Available && (isRegistryDown || len(o.UnavailableTopics(fleetTopic)) > 0) {
+	_, busyMillis, _ := o.Busy()
+	waitsForPartition := len(o.UnavailableTopics(fleetTopic)) > 0 && busyMillis < (time.Minute/2).Milliseconds()
+	if broker == scaling.Available && (isRegistryDown || waitsForPartition) {
 		return scaling.Unavailable
 	}
 	return broker

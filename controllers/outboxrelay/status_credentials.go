@@ -32,7 +32,9 @@ func (s *relayScope) warnOfRefusedCredentials(status *v1alpha1.OutboxRelayStatus
 			return report.Health{Code: problem.Unchecked}
 		})
 		c := meta.FindStatusCondition(status.Conditions, d.condition)
-		if refused.affected == 0 || c == nil || c.Status != metav1.ConditionTrue || c.Reason == conditions.ReasonTopicUnavailable {
+		// SpansExported stays Unknown until an event has a sampled trace context.
+		isHealthy := c != nil && (c.Status == metav1.ConditionTrue || c.Status == metav1.ConditionUnknown && d.dependency == problem.Collector)
+		if refused.affected == 0 || !isHealthy || c.Reason == conditions.ReasonTopicUnavailable {
 			continue
 		}
 		cause := "the collector's credentials are missing, malformed or refused: correct the objects that spec.tracing.collector names"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -110,4 +111,25 @@ func TestRefusedWorkerUsesAnOpenConnection(t *testing.T) {
 	requireProblem(t, problem.AuthenticationFailed, err)
 	isRestored.Store(true)
 	require.NoError(t, refused.Credentials().Refresh(t.Context()))
+}
+
+func TestWorkerThatIsRefusedByAFurtherLeaderReportsNoOutage(t *testing.T) {
+	t.Parallel()
+	cluster := newCluster(t, kfake.NumBrokers(6), kfake.SeedTopics(24, "wide"), kfake.EnableSASL(), kfake.Superuser("PLAIN", "relay", password))
+	withLogin := func(c *publish.Config) { c.Authentication, c.Log = plain(t, password), slog.New(slog.DiscardHandler) }
+	own, prober := newProducer(t, cluster.ListenAddrs()[:1], to("wide"), withLogin), newProducer(t, cluster.ListenAddrs()[:1], to("wide"), withLogin)
+	requirePublished(t, own, numbered(1))
+	require.NoError(t, prober.Probe(t.Context()))
+	cluster.ControlKey(int16(kmsg.SASLAuthenticate), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		response := r.ResponseKind().(*kmsg.SASLAuthenticateResponse)
+		response.ErrorCode = kerr.SaslAuthenticationFailed.Code
+		return response, nil, true
+	})
+	worker := publish.NewWorker(own, []*publish.Producer{own, prober})
+	_, err := worker.Publish(t.Context(), numbered(200), event.NewDeadline(time.Now().Add(timeout)))
+	require.NoError(t, err)
+	outcomes, err := worker.Publish(t.Context(), numbered(200), event.NewDeadline(time.Now().Add(timeout)))
+	require.NoError(t, err)
+	requireAll(t, event.Published, outcomes)
 }

@@ -164,3 +164,13 @@ func TestOnlyAnAnswerWithoutAnOffsetSparesTheEntry(t *testing.T) {
 		})
 	}
 }
+
+// The batch has only one event, so no other partition shows that the topic works.
+func TestElectionBesideAnotherTopicPostponesNothing(t *testing.T) {
+	t.Parallel()
+	cluster := newCluster(t, kfake.SeedTopics(2, "own"))
+	p := newProducer(t, cluster.ListenAddrs())
+	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Topic: "own", Err: kerr.NotLeaderForPartition, Count: -1})
+	defer time.AfterFunc(1500*time.Millisecond, fault.Remove).Stop()
+	requirePublished(t, p, event.Batch{Events: forTopic("own").Events[:1]})
+}

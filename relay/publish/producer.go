@@ -120,11 +120,14 @@ func (p *Producer) deliver(ctx context.Context, owner *Producer, d *delivery, de
 	d.run(ctx, s)
 	d.endJournal(s)
 	p.noteRefusedLogin(d.problem)
-	if d.discardSession || !s.client.IsOpen() {
+	switch {
+	case !d.discardSession && s.client.IsOpen():
+		s.records.reset()
+	case owner != p && d.problem == nil && s.client.IsOpen(): // The connections may be the last ones.
+		delete(p.session.borrowers, owner)
+	default:
 		p.discard()
-		return
 	}
-	s.records.reset()
 }
 
 // Probe checks that the fleet's topic exists, its leaders are reachable and the broker issues producer ids. A refusal of

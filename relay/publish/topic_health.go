@@ -2,12 +2,15 @@ package publish
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -144,7 +147,7 @@ func (h *topicHealth) failed(to wire.TopicPartition, err error, since time.Time)
 func (h *topicHealth) record(to wire.TopicPartition, err error, since time.Time) *partitionFailure {
 	failures := h.named(to.Topic).failures
 	f := failures[to.Partition]
-	if f == nil || !f.isIsolated && since.Sub(f.last) > failingFor {
+	if f == nil {
 		f = &partitionFailure{first: since}
 		failures[to.Partition] = f
 	}
@@ -251,7 +254,7 @@ func (h *topicHealth) standing(of wire.TopicPartition) (s standing) {
 	s.hasWorkingPartition = t.hasWorkingPartitionBeside(of.Partition)
 	s.delaysOthers = s.hasWorkingPartition || h.hasWorkingTopicBeside(of.Topic)
 	f := t.failures[of.Partition]
-	if f != nil && (s.hasWorkingPartition || t.isLeaderless(of.Partition)) {
+	if f != nil && (s.hasWorkingPartition || t.isLeaderless(of.Partition) || errors.Is(f.err, sarama.ErrNotLeaderForPartition)) {
 		s.isIsolated = f.isIsolated
 		s.mayBeElection = !f.isIsolated && time.Since(f.first) < electionTime
 	} else {

@@ -30,7 +30,26 @@ func NewWorker(own *Producer, all []*Producer) *Worker { return &Worker{own: own
 
 // Publish is Producer.Publish.
 func (w *Worker) Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
-	return w.choose(ctx, deadline).publishFor(ctx, w.own, b, deadline)
+	outcomes, err := w.choose(ctx, deadline).publishFor(ctx, w.own, b, deadline)
+	// A connected producer may have needed a further leader. The next claim brings the events again.
+	found, isProblem := errors.AsType[*problem.Problem](err)
+	isUnknown := func(o event.Outcome) bool { return o.Kind == event.Unknown }
+	if isProblem && isRefusedLogin(found) && w.firstConnected().isConnected.Load() && !slices.ContainsFunc(outcomes, isUnknown) {
+		w.noteRefusal(found)
+		return outcomes, nil
+	}
+	return outcomes, err
+}
+
+func isRefusedLogin(p *problem.Problem) bool {
+	return p.Code == problem.AuthenticationFailed || p.Code == problem.TooManyConnects
+}
+
+func (w *Worker) noteRefusal(found *problem.Problem) {
+	if found.Code != w.refused {
+		w.own.config.Log.Warn("no further connection, the open ones are tried", "dependency", "broker", "code", found.Code, "error", found)
+	}
+	w.refused, w.retryAt = found.Code, time.Now().Add(reconnectPause)
 }
 
 // choose leaves it to the worker's own producer to report an outage if no producer is connected.
@@ -46,10 +65,9 @@ func (w *Worker) choose(ctx context.Context, deadline *event.Deadline) *Producer
 		w.refused = ""
 		return w.own
 	}
-	if found.Code != w.refused && ctx.Err() == nil {
-		w.own.config.Log.Warn("no further connection, work continues on the open ones", "dependency", "broker", "code", found.Code, "error", found)
+	if ctx.Err() == nil {
+		w.noteRefusal(found)
 	}
-	w.refused, w.retryAt = found.Code, time.Now().Add(reconnectPause)
 	return w.firstConnected()
 }
 

@@ -124,6 +124,8 @@ type Client struct {
 	dialer     *dialer
 	sarama     sarama.Client
 	background *sync.WaitGroup
+	// topics has the result of the last lookup of each.
+	topics map[string]*Topic
 	// limitsUnavailable is set once DescribeConfigs has failed.
 	limitsUnavailable bool
 }
@@ -138,7 +140,7 @@ func newClient(c Config, l *login, t *throttles, background *sync.WaitGroup) (*C
 	// NewClient lowers the version to 1.0 for Event Hubs host names, and sarama then
 	// refuses the request versions that it has negotiated with the service.
 	client.Config().Version = kafkaVersion
-	return &Client{config: c, login: l, dialer: d, sarama: client, background: background}, nil
+	return &Client{config: c, login: l, dialer: d, sarama: client, background: background, topics: map[string]*Topic{}}, nil
 }
 
 // SetDeadline replaces the time after which the client neither dials nor writes.

@@ -84,6 +84,10 @@ func (c *Client) LookUpTopics(ctx context.Context, names []string) (found map[st
 	for name, err := range result.failed {
 		result.failed[name] = fmt.Errorf("look up topic %q: %w", name, err)
 	}
+	for _, name := range names {
+		delete(c.topics, name)
+	}
+	maps.Copy(c.topics, result.found)
 	c.setLimits(ctx, result.found)
 	return result.found, result.failed
 }
@@ -216,10 +220,19 @@ func (c *Client) Leaders(ctx context.Context, targets []TopicPartition) ([]*sara
 		brokers []*sarama.Broker
 		errs    []error
 	}
+	errs := make([]error, len(targets))
+	for i, t := range targets {
+		// sarama would ask a random broker again for each such partition, and wait if that one is silent.
+		if known := c.topics[t.Topic]; known != nil && known.InSync[t.Partition] == 0 && slices.Contains(known.Partitions, t.Partition) {
+			errs[i] = sarama.ErrLeaderNotAvailable
+		}
+	}
 	f, err := await(ctx, c, func() (found, error) {
-		f := found{make([]*sarama.Broker, len(targets)), make([]error, len(targets))}
+		f := found{make([]*sarama.Broker, len(targets)), errs}
 		for i, t := range targets {
-			f.brokers[i], f.errs[i] = c.sarama.Leader(t.Topic, t.Partition)
+			if f.errs[i] == nil {
+				f.brokers[i], f.errs[i] = c.sarama.Leader(t.Topic, t.Partition)
+			}
 		}
 		for _, leader := range f.brokers {
 			if leader != nil {
