@@ -31,7 +31,7 @@ func (c *Checker) WithDestination(ctx context.Context, r Report, s settings.Sett
 	}
 	// A blocking finding, such as a missing table, explains an error better than the error does.
 	if err == nil || postgres.Classify(err).Code == problem.Unchecked || Blocks(r.Findings) != nil {
-		return r, nil
+		return r, nil //nolint:nilerr // The report has the cause.
 	}
 	return r, err
 }

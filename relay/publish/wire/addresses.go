@@ -114,6 +114,7 @@ func (d *dialer) locate(ctx context.Context, network, server string) (endpoint, 
 	if len(addresses) == 1 {
 		return endpoint{server, addresses[0], server}, nil
 	}
+	//nolint:contextcheck // Each ping has its own timeout, so that it can find a silent address later.
 	found, err := d.firstToAnswer(addresses, func(d *dialer, at string) (net.Conn, error) {
 		return d.openAt(network, endpoint{server, at, at})
 	})
