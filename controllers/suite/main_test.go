@@ -86,6 +86,8 @@ func TestMain(m *testing.M) {
 
 func runSuite(m *testing.M) (code int, err error) {
 	environment := &envtest.Environment{
+		// The API server may wait a minute for its connections, and the default is 20 s.
+		ControlPlaneStopTimeout:  2 * time.Minute,
 		CRDDirectoryPaths:        []string{kinds()[0].definition(), kinds()[1].definition()},
 		ErrorIfCRDPathMissing:    true,
 		ControlPlaneStartTimeout: 2 * time.Minute,

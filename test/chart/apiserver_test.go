@@ -42,6 +42,8 @@ func TestAPIServerAcceptsEverything(t *testing.T) {
 func startAPIServer(t *testing.T) string {
 	t.Helper()
 	environment := &envtest.Environment{
+		// The API server may wait a minute for its connections, and the default is 20 s.
+		ControlPlaneStopTimeout:  2 * time.Minute,
 		BinaryAssetsDirectory:    fetch(t, "kubernetes"),
 		UseExistingCluster:       new(false),
 		CRDDirectoryPaths:        []string{operatorChart + "/generated/crds"},

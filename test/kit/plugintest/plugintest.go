@@ -59,6 +59,8 @@ func run(m *testing.M) (code int, err error) {
 	ctrllog.SetLogger(logr.Discard())
 	_, thisFile, _, _ := runtime.Caller(0)
 	environment = &envtest.Environment{
+		// The API server may wait a minute for its connections, and the default is 20 s.
+		ControlPlaneStopTimeout:  2 * time.Minute,
 		CRDDirectoryPaths:        []string{filepath.Join(filepath.Dir(thisFile), "../../../config/install/crd")},
 		ErrorIfCRDPathMissing:    true,
 		UseExistingCluster:       new(false),
