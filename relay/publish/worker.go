@@ -54,7 +54,7 @@ func (w *Worker) noteRefusal(found *problem.Problem) {
 
 // choose leaves it to the worker's own producer to report an outage if no producer is connected.
 func (w *Worker) choose(ctx context.Context, deadline *event.Deadline) *Producer {
-	if w.own.isConnected.Load() || w.firstConnected() == w.own {
+	if w.own.isConnected.Load() || w.firstConnected() == w.own || deadline.Passed() {
 		return w.own
 	}
 	if time.Now().Before(w.retryAt) {
@@ -65,7 +65,9 @@ func (w *Worker) choose(ctx context.Context, deadline *event.Deadline) *Producer
 		w.refused = ""
 		return w.own
 	}
-	if ctx.Err() == nil {
+	if ctx.Err() != nil || deadline.Passed() {
+		w.retryAt = time.Now().Add(reconnectPause) // The next batch shows whether this is an outage.
+	} else {
 		w.noteRefusal(found)
 	}
 	return w.firstConnected()
@@ -79,18 +81,15 @@ func (w *Worker) firstConnected() *Producer {
 	return w.own
 }
 
-// connect opens the session ahead of a batch, and leaves half of the batch's time to a stand-in.
+// connect opens the session ahead of a batch. It may take all of the batch's time, because a refusal
+// is quick, and a login that waits for its turn is no refusal.
 func (p *Producer) connect(ctx context.Context, deadline *event.Deadline) error {
-	half := event.NewDeadline(time.Now().Add(time.Until(deadline.Time()) / 2))
-	if half.Passed() {
-		return context.DeadlineExceeded
-	}
-	ctx, release, err := p.acquire(ctx, half)
+	ctx, release, err := p.acquire(ctx, deadline)
 	if err != nil {
 		return err
 	}
 	defer release()
-	if err := p.open(ctx, half); err != nil {
+	if err := p.open(ctx, deadline); err != nil {
 		found := wire.ProblemOf("connect", err)
 		p.noteRefusedLogin(found)
 		p.discard()
