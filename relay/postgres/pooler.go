@@ -113,7 +113,8 @@ func (c Config) probePooler(ctx context.Context, config *pgconn.Config, conn *pg
 	}
 	var other string
 	for range poolerRounds {
-		if other, err = probeOnce(ctx, conn, second); err != nil {
+		other, err = probeOnce(ctx, conn, second)
+		if err != nil {
 			return err
 		}
 	}
@@ -138,7 +139,8 @@ func (c Config) connectSecond(ctx context.Context, config *pgconn.Config) (*pgco
 // gives second the backend that first has just used, and a busy one gives first another backend.
 func probeOnce(ctx context.Context, first, second *pgconn.PgConn) (other string, err error) {
 	if second != nil {
-		if other, err = queryValue(ctx, second, sessionPIDSQL); err != nil {
+		other, err = queryValue(ctx, second, sessionPIDSQL)
+		if err != nil {
 			return "", err
 		}
 	}

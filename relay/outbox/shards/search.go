@@ -103,7 +103,8 @@ func (s *Store) sweepOldNumbers(ctx context.Context, session *session, top int64
 		var found searchResult
 		if len(shards) > 0 {
 			var err error
-			if found, err = s.search(ctx, session, shards, first, below-1); err != nil {
+			found, err = s.search(ctx, session, shards, first, below-1)
+			if err != nil {
 				return ignoreOverload(err) // The next call tries a small range.
 			}
 		}
