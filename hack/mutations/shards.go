@@ -64,7 +64,7 @@ var shardMutations = []mutation{
 	{
 		"a cursor that accepts a scan from before a reset",
 		overlay.Change{File: shards + "/cursor/cursor.go", Old: `w.resets != planned.watermark.resets`, New: `false`},
-		test{shards + "/cursor", "TestNoScanSkipsACommittedRow"},
+		test{shards + "/cursor", "TestScanFromBeforeAResetIsRefused"},
 	},
 	{
 		"a shard sample that reads all dead rows each time",

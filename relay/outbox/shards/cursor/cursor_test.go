@@ -253,6 +253,15 @@ func TestLowRowRewindsItsShardForGood(t *testing.T) {
 	require.EqualValues(t, 5, position(c), "a scan from before the rewind has not seen the row")
 }
 
+// The scan has started at the old position, above the numbers that are used again.
+func TestScanFromBeforeAResetIsRefused(t *testing.T) {
+	c := drainedTo(t, 100)
+	planned := c.View()
+	c.Forget()
+	require.False(t, c.Accept(planned, 100))
+	require.Equal(t, cursor.Start, c.View().Highest())
+}
+
 func TestAdvancingAViewLeavesTheCursor(t *testing.T) {
 	c := drainedTo(t, 70)
 	c.RescanForKey(0)
