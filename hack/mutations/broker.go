@@ -63,8 +63,8 @@ var brokerMutations = []mutation{
 	},
 	{
 		"a part that leaves its entry although the old leader has appended it",
-		overlay.Change{File: publish + "/wire/produce.go", Old: ` && b.Offset < 0`},
-		test{publish, "TestOnlyAnAnswerWithoutAnOffsetSparesTheEntry"},
+		overlay.Change{File: publish + "/wire/classify.go", Old: `sarama.ErrNotLeaderForPartition:        {Class: ClassMaybeAppended`, New: `sarama.ErrNotLeaderForPartition: {Class: ClassBroker`},
+		test{publish, "TestAnswerOfAFormerLeaderKeepsTheEntry"},
 	},
 	{
 		"an entry that is given up because its partition lacks replicas",

@@ -126,7 +126,6 @@ func (d *delivery) round(ctx context.Context, s *session) []failure {
 		isTooLarge = isTooLarge || r.isTooLarge
 	}
 	for _, result := range results {
-		result.noteIfTurnedAway()
 		if err := d.applyResult(s, result); err != nil {
 			failed = append(failed, failure{result.queue, result.queue.causeOf(err)})
 		}
@@ -139,14 +138,6 @@ func (d *delivery) round(ctx context.Context, s *session) []failure {
 		d.shrinkRequests(ctx, s)
 	}
 	return failed
-}
-
-// noteIfTurnedAway precedes applyResult.
-func (r chunkResult) noteIfTurnedAway() {
-	if r.err != nil && wire.Classify(r.err).Class == wire.ClassMaybeAppended {
-		c := r.queue.chunks[0]
-		c.isTurnedAway = (c.isTurnedAway || !c.mayBeAppended) && wire.IsTurnedAway(r.block)
-	}
 }
 
 // causeOf prefers what the broker has answered to a retry that the deadline has cut short.

@@ -1,11 +1,8 @@
 package publish
 
 import (
-	"errors"
 	"fmt"
 	"time"
-
-	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -56,8 +53,6 @@ func (d *delivery) retryFor(q *queue) time.Duration {
 	switch {
 	case !standing.delaysOthers:
 		return d.config.RetryFor
-	case standing.isIsolated && errors.Is(q.err, sarama.ErrNotLeaderForPartition):
-		return patience // The answer of the new leader decides whether the chunk needs its entry.
 	case standing.isIsolated:
 		return 0
 	case isUnknown && (standing.hasWorkingPartition || standing.mayBeElection):
@@ -116,9 +111,8 @@ func (d *delivery) resolveTopicFailures() {
 
 // postpone reports false if nothing else works.
 func (d *delivery) postpone(f topicFailure, standing standing) bool {
-	wasRefused := f.unknown != nil && f.unknown.isTurnedAway && wire.IsRefusedByPartition(f.err)
 	pause := minRetryAfter
-	if d.journal != nil && f.unknown != nil && !wasRefused {
+	if d.journal != nil && f.unknown != nil {
 		// The repeats of the entry show when the partition works again. New events might get an
 		// unknown outcome too, and each would hold up a further shard.
 		pause = d.config.ReplicationTimeout + failingFor
@@ -127,16 +121,10 @@ func (d *delivery) postpone(f topicFailure, standing standing) bool {
 	if !isIsolated {
 		return false
 	}
-	events := f.unsent
 	if f.unknown != nil {
 		d.setOutcome(f.unknown.events, outcome)
 	}
-	if wasRefused { // The session is discarded all the same, so no other record gets these numbers.
-		f.unknown.mayBeAppended = false
-		d.setOutcome(f.unknown.events, event.Outcome{Kind: event.Unsent})
-		events = append(events, f.unknown.events...)
-	}
-	for _, i := range events {
+	for _, i := range f.unsent {
 		// An event without a key stays unsent, and goes to a working partition with the next claim.
 		if d.events[i].Key != nil || !standing.hasWorkingPartition {
 			d.outcomes[i] = outcome

@@ -131,13 +131,11 @@ func TestPartThatMayBeAppendedKeepsItsEntry(t *testing.T) {
 	require.Empty(t, limits.Snapshot().FailingTopics)
 }
 
-// The old leader answers the first send, and the new one lacks replicas.
-func TestOnlyAnAnswerWithoutAnOffsetSparesTheEntry(t *testing.T) {
+// The old leader answers the first send, and the new one lacks replicas. Only Apache Kafka is
+// known to name the offset of a batch that it has appended, so a missing one proves nothing.
+func TestAnswerOfAFormerLeaderKeepsTheEntry(t *testing.T) {
 	t.Parallel()
-	for name, tc := range map[string]struct {
-		offset int64
-		parts  int
-	}{"turned away": {-1, 0}, "appended": {7, 1}} {
+	for name, offset := range map[string]int64{"without an offset": -1, "with an offset": 7} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			cluster := newCluster(t)
@@ -152,14 +150,14 @@ func TestOnlyAnAnswerWithoutAnOffsetSparesTheEntry(t *testing.T) {
 				response.Topics = []kmsg.ProduceResponseTopic{{Topic: fleetTopic}}
 				for partition := range int32(allPartitions) {
 					answer := kmsg.NewProduceResponseTopicPartition()
-					answer.Partition, answer.ErrorCode, answer.BaseOffset = partition, kerr.NotLeaderForPartition.Code, tc.offset
+					answer.Partition, answer.ErrorCode, answer.BaseOffset = partition, kerr.NotLeaderForPartition.Code, offset
 					response.Topics[0].Partitions = append(response.Topics[0].Partitions, answer)
 				}
 				return request.EncodeResponse(response), nil
 			})
 			j := &recordingJournal{}
 			publishUntilPostponed(t, newProducer(t, []string{proxy.Address()}), func() event.Batch { return j.of(numbered(40).Events) })
-			require.Len(t, j.end.Parts, tc.parts)
+			require.Len(t, j.end.Parts, 1)
 			require.Empty(t, j.doubted())
 		})
 	}

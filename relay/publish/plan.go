@@ -191,9 +191,6 @@ type chunk struct {
 	// mayBeAppended is set by an attempt with an unknown outcome. Retries then keep the producer id and sequence
 	// number, so that the broker can deduplicate them.
 	mayBeAppended bool
-	// isTurnedAway is set if each of those attempts was answered as by wire.IsTurnedAway. It spares the
-	// entry of a partition that stays out, and never allows the numbers to be used again.
-	isTurnedAway bool
 	// lacksReplicas is set if the last attempt has failed for that reason, which no record can cause.
 	lacksReplicas bool
 }

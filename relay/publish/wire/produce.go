@@ -67,18 +67,6 @@ func (r Reply) IsHangUp() bool {
 	return r.Err != nil && isClosedByPeer(r.Err) && !errors.Is(r.Err, os.ErrDeadlineExceeded)
 }
 
-// IsTurnedAway reports whether a broker has said that it is not the leader, and has named no offset.
-// Kafka names the offset if it has lost the leadership after the append. Other brokers may not, so the
-// error keeps its class.
-func IsTurnedAway(b *sarama.ProduceResponseBlock) bool {
-	return b != nil && errors.Is(b.Err, sarama.ErrNotLeaderForPartition) && b.Offset < 0
-}
-
-// IsRefusedByPartition reports whether a partition has no leader, or its leader has refused to append.
-func IsRefusedByPartition(err error) bool {
-	return LacksReplicas(err) && Classify(err).Class == ClassBroker
-}
-
 // Produce sends the requests concurrently, at most one to each broker. It calls onReply once for each, in their order.
 func (c *Client) Produce(ctx context.Context, requests []*Request, onReply func(index int, got Reply)) {
 	c.dialer.setReadTimeout(c.config.ReplicationTimeout + ResponseMargin)
