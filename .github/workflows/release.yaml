@@ -92,7 +92,7 @@ jobs:
         subject-name: ${{ env.REGISTRY }}/relayfleet
         subject-digest: ${{ steps.release.outputs.digest }}
 
-    - name: Verify the draft with the commands of docs/operations/verify.md
+    - name: Verify the draft with the commands of docs/operations/install.md#verify-a-release
       env:
         GH_TOKEN: ${{ github.token }}
       run: |

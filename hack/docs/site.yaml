@@ -35,6 +35,7 @@ nav:
   - benchmarks.md
   - guides/selftest.md
   - faq.md
+  - tested.md
 - Your application:
   - guides/writing-events.md
   - guides/consuming-events.md
@@ -47,7 +48,6 @@ nav:
   - guides/testing-your-application.md
 - Set up a fleet:
   - guides/provision.md
-  - guides/manual-setup.md
   - guides/tables.md
   - guides/connections.md
   - guides/brokers.md
@@ -58,17 +58,13 @@ nav:
   - guides/sizing.md
   - guides/scaling.md
   - guides/gitops.md
-  - guides/application-chart.md
   - guides/standalone.md
 - Migrate:
-  - guides/migration.md
   - guides/from-debezium.md
   - guides/existing-tables.md
   - guides/claims-in-rows.md
-  - guides/rows-to-shards.md
 - Operate:
   - operations/install.md
-  - operations/helm.md
   - operations/checklist.md
   - operations/database.md
   - operations/monitoring.md
@@ -76,12 +72,10 @@ nav:
   - operations/alerts.md
   - operations/failed-events.md
   - operations/kubectl-plugin.md
-  - operations/ui.md
   - operations/restore.md
   - operations/move-kafka.md
   - operations/upgrade.md
   - operations/security.md
-  - operations/verify.md
 - Reference:
   - reference/fields.md
   - reference/settings.md
@@ -91,6 +85,7 @@ nav:
   - reference/chart-values.md
   - reference/uri-parameters.md
   - reference/presets.md
+  - reference/conditions.md
   - reference/findings.md
   - reference/messages.md
   - reference/schemas.md

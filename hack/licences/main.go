@@ -72,7 +72,7 @@ const introduction = `# Licences
 
 Relayfleet is under the Apache License 2.0. These modules are linked into its binary on at least one platform. Their licences lie in the
 folder ` + "`licences`" + ` of the image and of every archive, under the module's name and version, by which ` + "`go mod download`" + ` gets its source.
-Those under ` + "`npm/`" + ` are npm packages, which are part of the embedded [page](operations/ui.md).
+Those under ` + "`npm/`" + ` are npm packages, which are part of the embedded [page](operations/kubectl-plugin.md#in-the-browser).
 None of them binds more than its own files. ` + "`make generated`" + ` writes this page, and refuses any other licence.
 
 | module | version | licence |

@@ -99,7 +99,7 @@
 //	              times that with one relay; at 200 at most 1.75 times Debezium's without exactly
 //	              once
 //	takeover      in every run at most 0.3 s after SIGKILL, and 0.1 s after SIGTERM
-//	memory        at most 68 MB in the drain
+//	memory        at most 64 MB in the drain
 //	idle          no more database CPU, own CPU and round trips than the other program
 //	single relays no figure worse than the other program's by more than a tenth, but the database's
 //	              CPU at 20 commits/s by a third

@@ -49,7 +49,7 @@ func (t *targets) judgeRecommendedSetup(run results.Run) {
 	for _, takeover := range run.Takeover {
 		t.atMost("longest wait after "+takeover.Signal+" in any run, s", limits[takeover.Signal], takeover.LongestSeconds)
 	}
-	t.atMost("peak memory, MB", 68, times(run.DrainOf(results.TwoRelays).PeakMB, 1))
+	t.atMost("peak memory, MB", 64, times(run.DrainOf(results.TwoRelays).PeakMB, 1))
 }
 
 const timesOther = ", times the other program's"

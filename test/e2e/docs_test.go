@@ -16,7 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/docs"
 )
 
-// TestDocs follows docs/guides/manual-setup.md with the README's example, and then the other pages
+// TestDocs follows docs/guides/provision.md with the README's example, and then the other pages
 // on that fleet.
 func TestDocs(t *testing.T) {
 	needCluster(t)

@@ -11,14 +11,14 @@ import (
 	"github.com/relayfleet/relayfleet/test/docs"
 )
 
-// documented returns the block of docs/operations/verify.md that begins with these words.
+// documented returns the block of docs/operations/install.md that begins with these words.
 func documented(t *testing.T, start string) string {
 	t.Helper()
 	pages, err := docs.Read(root)
 	require.NoError(t, err)
 	for _, page := range pages {
 		for _, block := range page.Blocks {
-			if page.Path == "docs/operations/verify.md" && strings.HasPrefix(block.Code, start) {
+			if page.Path == "docs/operations/install.md" && strings.HasPrefix(block.Code, start) {
 				return block.Code
 			}
 		}

@@ -1,4 +1,4 @@
-# See docs/guides/application-chart.md.
+# See docs/guides/gitops.md#a-fleet-in-your-applications-chart.
 
 # The image of the schema Job: the operator's. Relays get theirs from the operator.
 image: ghcr.io/relayfleet/relayfleet:v0.1.0
