@@ -1,4 +1,5 @@
-# Azure Database for PostgreSQL with Microsoft Entra, without a Secret: see docs/guides/azure.md.
+# Logs in to Azure Database for PostgreSQL with Microsoft Entra, so it needs no Secret. See
+# docs/guides/azure.md.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

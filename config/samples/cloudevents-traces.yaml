@@ -1,4 +1,5 @@
-# CloudEvents in binary mode, and a span for each sampled event: see docs/guides/cloudevents-and-traces.md.
+# Publishes CloudEvents in binary mode, and exports a span for each sampled event. See
+# docs/guides/cloudevents-and-traces.md.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

@@ -1,5 +1,5 @@
-# A CloudNativePG database. orders-db-relay is the passwordSecret of a managed role. Only the certificate of
-# orders-db-ca is mounted, never its private key.
+# Connects to a CloudNativePG database. orders-db-relay is the passwordSecret of a managed role. The
+# pods only mount the certificate from orders-db-ca, not its private key.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

@@ -1,5 +1,5 @@
-# The table of Debezium's outbox event router, claimed by shard because it has no status column. Events go to
-# outbox.event.<aggregatetype>, in insertion order per key.
+# Publishes the table of Debezium's outbox event router as it is, without a status column. Events go
+# to outbox.event.<aggregatetype>, and each key stays in insertion order.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

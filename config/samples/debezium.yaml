@@ -1,5 +1,5 @@
-# The table of Debezium's outbox event router, with claim columns added. Events go to
-# outbox.event.<aggregatetype>, in insertion order per key.
+# Publishes the table of Debezium's outbox event router, with columns added for claims in rows.
+# Events go to outbox.event.<aggregatetype>, and each key stays in insertion order.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

@@ -1,4 +1,4 @@
-# Cloud logins through endpoints of your own, whose CA is in a Secret.
+# Cloud logins through custom endpoints, with their CA in a Secret.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

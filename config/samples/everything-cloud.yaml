@@ -1,4 +1,4 @@
-# Cloud logins through endpoints of your own, whose CA is in a ConfigMap.
+# Cloud logins through custom endpoints, with their CA in a ConfigMap.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

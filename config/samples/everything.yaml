@@ -1,4 +1,5 @@
-# Every field that can be combined, with non-default values. everything-else.yaml has the alternatives.
+# Sets as many fields as can be combined, all to non-default values. See everything-else.yaml for
+# the alternatives.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

@@ -1,4 +1,5 @@
-# Cloud SQL and Managed Service for Apache Kafka with IAM, without a Secret: see docs/guides/google-cloud.md.
+# Logs in to Cloud SQL and Managed Service for Apache Kafka with IAM, so it needs no Secret. See
+# docs/guides/google-cloud.md.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

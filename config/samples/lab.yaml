@@ -1,4 +1,5 @@
-# The Lab preset: a table without an attempts column or a FAILED status. status.limits reports both.
+# Uses the Lab preset, whose table has no attempts column and no FAILED status. Both limitations
+# show up in status.limits.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

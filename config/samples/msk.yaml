@@ -1,4 +1,4 @@
-# Amazon RDS and MSK with IAM, without a Secret: see docs/guides/aws-iam.md.
+# Logs in to Amazon RDS and MSK with IAM, so it needs no Secret. See docs/guides/aws-iam.md.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

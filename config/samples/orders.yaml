@@ -1,5 +1,5 @@
-# A minimal OutboxRelay. The Secret orders-db-relay holds the login of a role that has only the relay's grants:
-# see docs/quickstart.md.
+# A minimal OutboxRelay. The Secret orders-db-relay holds the login of a role with just the
+# privileges that relays need. See docs/guides/provision.md#by-hand.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

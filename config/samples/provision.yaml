@@ -1,5 +1,6 @@
-# One resource beside a CloudNativePG Cluster orders-db, a Strimzi Kafka shop and its SCRAM-SHA-512 KafkaUser orders. It uses
-# their Secrets as they make them, and creates table and topic: see docs/guides/provision.md.
+# Creates its own table and topic. It expects a CloudNativePG Cluster called orders-db, a Strimzi
+# Kafka called shop and a SCRAM-SHA-512 KafkaUser called orders, and uses the Secrets that they
+# generate. See docs/guides/provision.md.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

@@ -1,5 +1,5 @@
-# Claims in rows: a table with a status column. Unlike preset Queue, it supports scheduled events, priorities and a pooler
-# in transaction mode.
+# Uses claims in rows, on a table with a status column. Unlike the default table, it supports
+# scheduled events, priorities and a pooler in transaction mode.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

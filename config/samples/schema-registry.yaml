@@ -1,4 +1,4 @@
-# The application writes JSON, and consumers get Avro: see docs/guides/schema-registry.md.
+# The application writes JSON, and consumers receive Avro. See docs/guides/schema-registry.md.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

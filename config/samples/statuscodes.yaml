@@ -1,5 +1,5 @@
-# Numeric statuses, of which the consumer sets 4 and 5. Consumed rows are deleted after a day. SENT rows are
-# kept.
+# Uses numeric statuses, where the consumer sets 4 and 5. Consumed rows are deleted after a day,
+# while SENT rows are kept.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

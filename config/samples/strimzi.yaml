@@ -1,5 +1,5 @@
-# A Strimzi Kafka cluster, using the Secrets that Strimzi creates for a SCRAM-SHA-512 KafkaUser and the cluster
-# CA.
+# Connects to a Strimzi Kafka cluster, with the Secrets that Strimzi creates for the cluster CA and
+# a SCRAM-SHA-512 KafkaUser.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

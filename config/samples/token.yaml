@@ -1,4 +1,4 @@
-# Rows stay PENDING while claimed. A token and a lease mark the claim.
+# Uses the Token preset, in which a claimed row stays PENDING and is marked by a token and a lease.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:

@@ -42,5 +42,6 @@ func TestSettingsFilesOfTheCloudGuidesAreValid(t *testing.T) {
 		parsed, err := settings.Parse([]byte(blocks[name].Code))
 		require.NoError(t, err, name)
 		require.NotNil(t, parsed.Database.Identity, name)
+		require.NotEmpty(t, parsed.Fleet.Name, "%s: a relay without a name is refused after a change of topic", name)
 	}
 }

@@ -5,10 +5,13 @@ import (
 
 	"github.com/IBM/sarama"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // A current broker looks this old too if one byte in its list of versions is damaged.
@@ -30,4 +33,16 @@ func TestBrokerThatAdvertisesNoRecordBatchesIsAnError(t *testing.T) {
 		require.ErrorIs(t, err, sarama.ErrUnsupportedVersion)
 		requireAll(t, event.Unsent, outcomes)
 	}
+}
+
+// docs/guides/brokers.md tells users that such a broker shows up as an outage, and fails no event.
+func TestBrokerWithoutIdempotentProducersIsAnOutage(t *testing.T) {
+	t.Parallel()
+	cluster := newCluster(t)
+	cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, Err: kerr.UnsupportedVersion, Count: -1})
+	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
+	requireProblem(t, problem.BrokerFailed, p.Probe(t.Context()))
+	outcomes, err := publishBatch(t, p, numbered(5))
+	require.ErrorIs(t, err, sarama.ErrUnsupportedVersion)
+	requireAll(t, event.Unsent, outcomes)
 }

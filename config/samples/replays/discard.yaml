@@ -1,4 +1,5 @@
-# Gives one FAILED event up. It is kept in the table relayfleet_replay, and the later events of its key follow.
+# Discards one FAILED event, which unblocks the later events of its key. A copy is kept in the table
+# relayfleet_replay.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxReplay
 metadata:

@@ -1,4 +1,5 @@
-# Every field but those of discard.yaml, lost-hour.yaml and wrong-topic.yaml, with values other than the defaults.
+# Sets every field to a non-default value, except those shown in discard.yaml, lost-hour.yaml and
+# wrong-topic.yaml.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxReplay
 metadata:

@@ -1,4 +1,5 @@
-# Publishes the events of one topic and one hour again. The fleet must keep its published rows.
+# Republishes one hour of events for one topic. This only works if the fleet keeps its published
+# rows.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxReplay
 metadata:

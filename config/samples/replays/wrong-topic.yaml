@@ -1,4 +1,5 @@
-# Marks the waiting events of a mistyped topic as FAILED, so that they can be listed, corrected and discarded.
+# Marks the events that are waiting for a mistyped topic as FAILED, so that you can list, correct or
+# discard them.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxReplay
 metadata:
