@@ -6,7 +6,8 @@
 // A broker drops a record batch whose producer id, epoch and sequence numbers it has already
 // appended, and answers with success. It cannot tell a client's retry from a send of another
 // process. So a relay writes down what it will send, and after a crash the next owner of the shard
-// sends exactly that again.
+// sends exactly that again. The numbers are stored with each batch in the partition's log, and
+// relays send with acks=all, so an in-sync replica that becomes the leader drops the same repeat.
 //
 // # Terms
 //
@@ -78,11 +79,12 @@
 //     recognised by its cluster id and a topic id.
 //  2. No request is sent before its parts are in a committed, durable entry. So a relay that wakes
 //     up from a freeze can only send what its successor has sent too.
-//  3. Only a success makes a row published. OUT_OF_ORDER_SEQUENCE_NUMBER, and any refusal of a part
-//     that may have been sent before, put its events in doubt. Any failure after the relay has
-//     begun to write a request to the connection is an unknown outcome. An unacknowledged part
-//     leaves the entry without doubt only if the broker has answered each of its sends by saying
-//     that it was not appended.
+//  3. Only a success makes a row published. DUPLICATE_SEQUENCE_NUMBER counts as one: some brokers
+//     answer a repeat with it, and by invariant 1 the duplicate can only be this part.
+//     OUT_OF_ORDER_SEQUENCE_NUMBER, and any refusal of a part that may have been sent before, put
+//     its events in doubt. Any failure after the relay has begun to write a request to the
+//     connection is an unknown outcome. An unacknowledged part leaves the entry without doubt only
+//     if the broker has answered each of its sends by saying that it was not appended.
 //  4. An entry has at most one part per partition, and a producer id is in at most one entry,
 //     because a broker may remember only the last batch of a producer in each partition.
 //  5. A part is repeated whole, with the same row versions, to the same cluster id and topic id, or
@@ -95,10 +97,12 @@
 //  7. A shard gets no claim while an entry covers it, and a new owner raises the shard's generation
 //     before it reads the entries. So a late write of the previous owner is either seen or refused.
 //  8. When the events of a part in doubt are sent anew, they get the same producer id with a higher
-//     epoch. A broker that has appended this replacement then refuses a late send of the old part.
-//     The epoch is derived from the age of the producer id, so that an entry from a backup or a
-//     lagging standby never leads to an epoch that was already used. Every fourth epoch is reserved
-//     for repeats, and the others for the session that got the id, because a repeat may come from a
+//     epoch. Once Apache Kafka has appended this replacement, it refuses a late send of the old
+//     part. Redpanda 24.3 does not check for a lower epoch and may append that send, but its events
+//     have already been counted as in doubt. The epoch is derived from the age of the producer id,
+//     in steps of 25 ms that last for 13 minutes, so that an entry from a backup or a lagging
+//     standby never leads to an epoch that was already used. Every fourth epoch is reserved for
+//     repeats, and the others for the session that got the id, because a repeat may come from a
 //     copy of the database while that session goes on. The replacement takes a new id instead if
 //     the broker has answered that the part is out of order or fenced, or if the settings name
 //     another topic for a row of the entry.

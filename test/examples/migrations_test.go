@@ -10,9 +10,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// relayObjects describes the relays' tables and sequence with their grants, columns and indexes.
+// relayObjects describes the tables and the sequence that the guides create, with their grants,
+// columns and indexes.
 const relayObjects = `
-WITH tables AS (SELECT oid, relacl FROM pg_class WHERE relkind IN ('r', 'S') AND relname ~ '^(outbox|relayfleet_)')
+WITH tables AS (SELECT oid, relacl FROM pg_class WHERE relkind IN ('r', 'S') AND relname ~ '^(outbox|inbox|relayfleet_)')
 SELECT concat_ws(' ', oid::regclass, relacl) FROM tables
 UNION SELECT concat_ws(' ', oid::regclass, attname, atttypid::regtype, attnotnull, atthasdef, attidentity)
       FROM tables JOIN pg_attribute ON attrelid = oid AND attnum > 0 AND NOT attisdropped
@@ -20,13 +21,13 @@ UNION SELECT pg_get_indexdef(indexrelid) FROM tables JOIN pg_index ON indrelid =
 ORDER BY 1`
 
 // keepsOutbox runs a migration that creates the table orders, with the relays' own tables in each
-// of their two places.
+// of their two places. The tables of the other guides must survive it too.
 func keepsOutbox(t *testing.T, migrate func(*shop)) {
 	t.Helper()
 	line := block(t, tableBlock)
 	for _, line := range []string{line, replaced(t, line, " --own-schema", "")} {
 		s := emptyShop(t)
-		s.execAs("owner", printed(t, line))
+		s.execAs("owner", printed(t, line)+block(t, "scheduled/table")+block(t, inboxBlock))
 		before := s.column(relayObjects)
 		migrate(s)
 		require.Equal(t, before, s.column(relayObjects))

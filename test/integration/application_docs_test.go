@@ -19,7 +19,7 @@ func (l *laptop) recipe(code string, variables ...string) *program {
 		"localhost:9092", broker.Addresses()[0], " orders ", " "+l.topic+" ",
 		"relayfleet relay", "exec "+binary+" relay", "relayfleet schema", binary+" schema",
 	).Replace(code)
-	variables = append(variables, "DATABASE_URL="+l.url, "RELAYFLEET_LISTEN=", "RELAYFLEET_METRICS_LISTEN=")
+	variables = append(variables, "DATABASE_URL="+l.url, "BROKERS="+broker.Addresses()[0], "RELAYFLEET_LISTEN=", "RELAYFLEET_METRICS_LISTEN=")
 	return l.start(variables, "bash", "-o", "pipefail", "-ec", code)
 }
 

@@ -56,6 +56,8 @@ func TestScheduledEventWaitsWithoutBlockingItsKey(t *testing.T) {
 	t.Parallel()
 	o := newScheduledOutbox(t)
 	o.asApp("scheduled/insert")
+	// SQLAlchemy writes headers=None as JSON's null, and PHP writes an empty array as a list.
+	o.exec("UPDATE outbox_scheduled SET headers = '[]'; UPDATE outbox_scheduled SET headers = 'null'")
 	id := o.value("SELECT event_id FROM outbox_scheduled")
 	o.exec(`INSERT INTO outbox (key, payload) VALUES ('order-7', '"later"')`)
 	require.Equal(t, "0", o.move())

@@ -21,9 +21,9 @@ func TestSelftestOfTheGuide(t *testing.T) {
 	t.Parallel()
 	l := newLaptop(t)
 	require.NoError(t, broker.Admin().CreateTopic(t.Context(), admin.Topic{Name: l.topic, Partitions: 12, Replicas: 1}))
-	script := strings.NewReplacer("localhost:9092", broker.Addresses()[0], "relayfleet-selftest", l.topic, "relayfleet ", "exec "+binary+" ").
+	script := strings.NewReplacer("relayfleet-selftest", l.topic, "relayfleet ", "exec "+binary+" ").
 		Replace(guideBlock(t, "selftest/run"))
-	run := l.start([]string{"DATABASE_URL=" + l.url}, "bash", "-ec", script)
+	run := l.start([]string{"DATABASE_URL=" + l.url, "BROKERS=" + broker.Addresses()[0]}, "bash", "-ec", script)
 	select {
 	case <-run.ended:
 	case <-time.After(4 * soon):

@@ -5,5 +5,5 @@ export default defineConfig({
   schema: "./schema.ts",
   dbCredentials: { url: process.env.DATABASE_URL! },
   schemaFilter: ["public"],
-  tablesFilter: ["!outbox", "!relayfleet_*"],
+  tablesFilter: ["!outbox", "!outbox_scheduled", "!inbox", "!relayfleet_*"],
 });

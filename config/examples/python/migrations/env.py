@@ -6,7 +6,8 @@ from sqlalchemy_shop import Base, engine
 
 
 def include_object(item: object, name: str | None, kind: str, reflected: bool, other: object) -> bool:
-    return not (kind == "table" and (name == "outbox" or str(name).startswith("relayfleet_")))
+    unmanaged = name in ("outbox", "outbox_scheduled", "inbox") or str(name).startswith("relayfleet_")
+    return not (kind == "table" and unmanaged)
 
 
 with engine.begin() as connection:
