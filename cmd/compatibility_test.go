@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -40,7 +41,7 @@ func publicNames(t *testing.T) []string {
 	return slices.Concat(
 		apiFields(t, "outboxrelays"), apiFields(t, "outboxreplays"), conditionReasons(t), commandFlags(newRoot()),
 		settingsKeys("setting ", reflect.TypeFor[settings.Settings]()), settingsKeys("replay setting ", reflect.TypeFor[settings.Replay]()),
-		metricLabels(t), findingCodes(t), sqlObjects(t), recordHeaders(),
+		metricLabels(t), findingCodes(), sqlObjects(t), recordHeaders(),
 		commandFlags(plugin.New("test")), jsonOutputs(t), chartValues(t), exportedAPI(t))
 }
 
@@ -105,7 +106,7 @@ func conditionReasons(t *testing.T) []string {
 	for _, reason := range conditions.ReplayReasons {
 		names = append(names, "replay reason "+reason.Name)
 	}
-	for section := range strings.SplitSeq(fileText(t, "../docs/operations/troubleshooting.md"), "\n## ") {
+	for section := range strings.SplitSeq(fileText(t, "../docs/reference/conditions.md"), "\n## ") {
 		condition, table, _ := strings.Cut(section, "\n")
 		names = append(names, captures("condition "+condition+" ", `(?m)^\| (\w+) \| (True|False|Unknown) \|`, table)...)
 	}
@@ -149,10 +150,13 @@ func metricLabels(t *testing.T) (names []string) {
 	return names
 }
 
-// findingCodes reads the page that a test of the schema check keeps equal to its codes.
-func findingCodes(t *testing.T) []string {
-	t.Helper()
-	return captures("finding ", `(?m)^\| (\w+) \| (?:blocking|warning|info)`, fileText(t, "../docs/reference/findings.md"))
+func findingCodes() (names []string) {
+	for _, row := range problem.Rows() {
+		if row.Severity != "" {
+			names = append(names, "finding "+string(row.Code))
+		}
+	}
+	return names
 }
 
 func sqlObjects(t *testing.T) (names []string) {

@@ -238,7 +238,7 @@ func TestFleetStates(t *testing.T) {
 		"no progress": {set("Publishing", "False", "CauseUnknown"), fleet.Outage, "locked rows"},
 		"outage":      {set("ScalingActive", "False", "BrokerUnavailable", "BrokerReachable", "False", "TopicMissing"), fleet.Outage, "spec.topic"},
 		"stalled":     {set("Ready", "False", "TLSTooWeak", "Stalled", "True", "TLSTooWeak"), fleet.Stalled, "database.tls.mode"},
-		"reference":   {set("KeyOrderKept", "False", "SequenceNotRising"), fleet.Warning, "See SchemaValid in docs/operations/troubleshooting.md."},
+		"reference":   {set("KeyOrderKept", "False", "SequenceNotRising"), fleet.Warning, "See SchemaValid in docs/reference/conditions.md."},
 	} {
 		relay := plugintest.HealthyFleet("shop", "orders")
 		c.change(relay)

@@ -12,114 +12,133 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// Catalog drives the conditions' metrics and events, and docs/operations/troubleshooting.md. It
-// spells out the operator's own reasons, and takes those of the relays' problems from package
-// problem. After a change, run
+// Catalog drives the conditions' metrics and events, and docs/reference/conditions.md. It spells
+// out the operator's own reasons, and takes those of the relays' problems from package problem.
+// After a change, run
 //
-//	go test ./controllers/conditions -run TestTroubleshootingPageIsCurrent -rewrite
+//	go test ./controllers/conditions -run TestConditionsPageIsCurrent -rewrite
 var Catalog = []Condition{
 	{
 		Name: v1alpha1.ConditionReady, Healthy: "True",
-		Summary: "The resource is configured, its credentials work, and a relay runs. Once relays have started, a backlog or an outage of the " +
-			"database or broker leaves Ready True. When False, Ready can also repeat a reason of Stalled, Reconciling, DatabaseReachable, " +
-			"SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
+		Summary: "Ready is True when the resource is configured, its credentials work and a relay is running. " +
+			"Once the relays have started, it stays True during a backlog or an outage of the database or the broker. " +
+			"When it is False, its reason may also come from Stalled, Reconciling, DatabaseReachable, SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
 		Reasons: []Reason{
-			{ReasonRelaysRunning, "True", "At least one relay is ready.", "Check whether the message names refused pods or a paused rollout."},
-			{ReasonSuspended, "True", "`spec.suspend` is true.", "Set it to false to publish again."},
-			{ReasonRelaysNotReady, "False", "No relay is ready yet.", "Wait a minute, then check the pods' events for problems with the image, nodes or volumes."},
-			{ReasonPodsRefused, "False", "The cluster refuses to create pods.", "Raise the quota, or meet the policy, that the message quotes."},
+			{ReasonRelaysRunning, "True", "At least one relay is ready.", "Nothing, unless the message mentions refused pods or a paused rollout."},
+			{ReasonSuspended, "True", "`spec.suspend` is true.", "Set it to false to resume publishing."},
+			{ReasonRelaysNotReady, "False", "No relay is ready yet.", "Wait a minute, then check the pods' events for image, node or volume problems."},
+			{ReasonPodsRefused, "False", "The cluster refuses to create pods.", "Raise the quota or comply with the policy named in the message."},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionStalled, Present: "only when True",
-		Summary: "The resource needs a fix, and recovers by itself after the fix. Running relays continue unchanged.\n\n" +
-			"After a minute, Stalled also repeats a problem that waiting cannot end, such as a missing Secret, table or topic. " +
-			"Look up such a reason under Provisioned, DatabaseReachable, SchemaValid, BrokerReachable or SchemaRegistryReachable.",
+		Summary: "The resource needs a fix from you, and recovers on its own once you have made it. Relays that are already running are not affected.\n\n" +
+			"A problem that waiting will not solve, such as a missing Secret, table or topic, also makes the resource Stalled after a minute. " +
+			"You will find those reasons under Provisioned, DatabaseReachable, SchemaValid, BrokerReachable or SchemaRegistryReachable.",
 		Reasons: append([]Reason{
 			{
 				ReasonForeignObject, "True",
-				"An object with a child's name has another controller or lacks the operator's labels, so it is not [adopted](restore.md).",
+				"An object already has the name that the operator needs. " +
+					"It cannot be [adopted](../operations/restore.md), because it has another controller or lacks the operator's labels.",
 				"Delete or rename that object, or rename the resource.",
 			},
 			{
 				ReasonChildRejected, "True",
-				"Validation, a quota, an admission policy or a webhook refuses a child or the namespace's Lease. A policy that refuses every write to the Deployment " +
-					"also blocks `suspend`.",
-				"Raise the quota, meet the policy, or correct the field that the message quotes, usually under `spec.pod`. The operator retries within a minute. " +
-					"If a policy requires labels or annotations, [set them](install.md#labels-and-annotations) in `spec.commonMetadata`.",
+				"One of the fleet's objects or the namespace's Lease was rejected by validation, a quota, an admission policy or a webhook. " +
+					"A policy that rejects every write to the Deployment also blocks `suspend`.",
+				"Raise the quota, comply with the policy, or correct the field quoted in the message, which is usually under `spec.pod`. " +
+					"The operator retries within a minute. If a policy requires labels or annotations, " +
+					"[set them](../operations/install.md#labels-and-annotations) in `spec.commonMetadata`.",
 			},
 			{
 				ReasonUndecodable, "True",
-				"The stored resource has a value that this version cannot read. The whole spec is ignored, including `suspend`. Only Ready and Stalled are reported.",
-				"Correct or remove the value that the message names.",
+				"The stored resource has a value that this version of the operator cannot read. It ignores the whole spec, including `suspend`, and reports only Ready and Stalled.",
+				"Correct or remove the value named in the message.",
 			},
 			{
 				ReasonSettingsInvalid, "True",
-				"Relays would refuse the settings that result from the spec, usually because a field contradicts `mapping` or its preset. Running relays keep " +
-					"their previous settings, and are still scaled. A new or suspended fleet does not start, and neither does a replay.",
-				"Correct the fields that the message names. `relayfleet validate` finds these mistakes before you apply a file.",
+				"The spec translates into invalid relay settings, usually because a field contradicts `mapping` or its preset. " +
+					"Running relays keep their previous settings and are still scaled, but a new or suspended fleet does not start, and neither does a replay.",
+				"Correct the fields named in the message. `relayfleet validate` catches these mistakes before you apply a file.",
 			},
 			{
 				ReasonPodMonitorUnknown, "True",
-				"`podMonitor.mode` is Create, but the cluster lacks the CRD. Its removal is noticed within ten minutes.",
+				"`podMonitor.mode` is Create, but the PodMonitor CRD is not installed. If you remove the CRD, the operator notices within ten minutes.",
 				"Install the Prometheus operator, or remove `spec.podMonitor`.",
 			},
 			{
 				ReasonImageTooOld, "True",
-				"The relay image does not know a field of the spec. Running relays keep their previous settings.",
-				"Update `spec.image`, remove it to use the operator's image, or remove the field that the message names.",
+				"The relay image does not support a field in the spec. Running relays keep their previous settings.",
+				"Update `spec.image`, unset it to use the operator's image, or remove the field named in the message.",
 			},
-			{ReasonRolloutStuck, "True", "No new relay has become ready for ten minutes, and no outage explains it.", "Check the newest pods' events for problems with the image, nodes or volumes."},
-			{ReasonTooManyFleets, "True", "Older OutboxRelays use up the operator's limit for the namespace.", "Delete another one, or raise `--max-relays-per-namespace`."},
-			{ReasonCloudRoleForbidden, "True", "The operator runs with `--forbid-cloud-roles`.", "Remove `spec.serviceAccount`, `identity.azure` and `identity.google`. For AWS, an administrator can [bind the role](../guides/aws-iam.md#give-the-pods-a-role)."},
+			{ReasonRolloutStuck, "True", "No new relay has become ready for ten minutes, and there is no outage to explain it.", "Check the newest pods' events for image, node or volume problems."},
+			{ReasonTooManyFleets, "True", "The namespace already has as many OutboxRelays as the operator allows.", "Delete another OutboxRelay, or raise `--max-relays-per-namespace`."},
+			{
+				ReasonCloudRoleForbidden, "True",
+				"The spec requests a cloud role, but the operator runs with `--forbid-cloud-roles`.",
+				"Remove `spec.serviceAccount`, `identity.azure` and `identity.google`. For AWS, an administrator can [bind the role](../guides/aws-iam.md#give-the-pods-a-role).",
+			},
 		}, reasonsThatNeedAUser()...),
 	},
 	{
 		Name: v1alpha1.ConditionReconciling, Present: "only when True, never with Stalled",
-		Summary: "A change is in progress. It can repeat a reason of Provisioned.",
+		Summary: "The operator is applying a change. The reason may also come from Provisioned.",
 		Reasons: []Reason{
-			{ReasonRolloutInProgress, "True", "New relays replace the old ones. An old relay stops only after a new one is ready.", "Wait. If it lasts, check why the newest pods do not start."},
-			{ReasonRolloutPaused, "True", "`kubectl rollout pause` delays a change. Scaling and `suspend` still apply.", "Run `kubectl rollout resume` on the Deployment."},
+			{ReasonRolloutInProgress, "True", "New relays are replacing the old ones, each of which stops only after a new one is ready.", "Wait. If this persists, check why the newest pods do not start."},
+			{ReasonRolloutPaused, "True", "A change is waiting because of `kubectl rollout pause`. Scaling and `suspend` still work.", "Run `kubectl rollout resume` on the Deployment."},
 			reasonOf(problem.Ownership.Row(problem.RelaysOfBefore), "True"),
-			{ReasonPodsRefused, "True", "The cluster refuses to create new pods. The previous relays continue.", "See [Ready](#ready)."},
-			{ReasonSuspending, "True", "The relays release their claims and stop.", "Wait, at most one lease plus 15 s."},
-			{ReasonChildTerminating, "True", "The namespace, or a child of an earlier resource of this name, is being deleted.", "Wait. If it lasts, look for a finalizer on that object."},
-			{ReasonRetrying, "True", "The API server did not respond, or refused a request.", "Read the refusal in the message, or the operator's log."},
+			{ReasonPodsRefused, "True", "The cluster refuses to create new pods. The old relays keep running.", "See [Ready](#ready)."},
+			{ReasonSuspending, "True", "The relays are releasing their claims and stopping.", "Wait. This takes at most one lease plus 15 s."},
+			{
+				ReasonChildTerminating, "True",
+				"Kubernetes is still deleting the namespace, or an object from an earlier resource with the same name.",
+				"Wait. If this persists, look for a finalizer on that object.",
+			},
+			{ReasonRetrying, "True", "The API server did not respond, or rejected a request.", "Read the error in the message or in the operator's log."},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionAvailable, Healthy: "True",
-		Summary: "Whether a relay is ready to publish.",
+		Summary: "Available is True when a relay is ready to publish.",
 		Reasons: []Reason{
 			{ReasonRelaysRunning, "True", "At least one relay is ready.", ""},
 			{ReasonSuspended, "True", "`spec.suspend` is true.", ""},
-			{ReasonRelaysNotReady, "False", "No relay is ready, so nothing is published.", "Check the pods of the Deployment that the message names."},
-			{ReasonUnmanagedRelays, "Unknown", "No relay of the resource is ready, and a relay pod with its name runs outside its Deployment.", "Delete the pod that the message names, or its owner."},
+			{ReasonRelaysNotReady, "False", "No relay is ready, so nothing is published.", "Check the pods of the Deployment named in the message."},
+			{
+				ReasonUnmanagedRelays, "Unknown",
+				"None of the fleet's relays is ready, but a relay pod with the fleet's name is running outside its Deployment.",
+				"Delete the pod named in the message, or its owner.",
+			},
 			{ReasonWaitingForRelays, "Unknown", "The Deployment does not exist yet.", "See [Stalled](#stalled) and [Reconciling](#reconciling)."},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionProvisioned, Healthy: "True", Present: "with `spec.provision`",
-		Summary: "The result of the Job `NAME-provision`, which [creates the table and the topic](../guides/provision.md). Until it has succeeded, the previous relays continue " +
-			"and no new one starts. A failed Job is repeated within two minutes. The condition can repeat a reason of DatabaseReachable, SchemaValid or BrokerReachable.",
+		Summary: "This is the result of the Job `NAME-provision`, which [creates the table and the topic](../guides/provision.md). " +
+			"No new relay starts until the Job has succeeded, but existing ones keep running. If it fails, the operator runs it again within two minutes. " +
+			"The reason may also come from DatabaseReachable, SchemaValid or BrokerReachable.",
 		Reasons: []Reason{
-			{ReasonProvisioned, "True", "Nothing was missing, or it was created.", ""},
-			{ReasonProvisioning, "False", "The Job runs. An index on a large table takes time.", "Wait. If it lasts, read the Job's log."},
-			{ReasonExistingRows, "False", "Rows of the table may have been published already.", "Set `provision.table.existingRows`; see [existing rows](../guides/tables.md#existing-rows)."},
+			{ReasonProvisioned, "True", "Everything already existed or has been created.", ""},
+			{ReasonProvisioning, "False", "The Job is running. Building an index on a large table can take a while.", "Wait. If this persists, read the Job's log."},
 			{
-				string(problem.DestinationProtected), "False", "The table or the topic does not exist, and this fleet or another has published with another name.",
-				"If the message names another fleet, a copy of it needs a table of its own. Otherwise correct the name. " +
-					"Only to [replace the table or topic](../guides/destination.md#change-a-fleets-topic-or-table) on purpose, copy `destination.replaces` from the message.",
+				ReasonExistingRows, "False",
+				"The table contains rows that may already have been published.",
+				"Set `provision.table.existingRows` to say what should happen to the [existing rows](../guides/tables.md#existing-rows).",
 			},
-			{ReasonProvisionFailed, "False", "The database or the broker refuses a change.", "Follow the message, and read the Job's log."},
-			{ReasonPodPending, "False", "The Job's pod does not start.", "Check its events for problems with the image, nodes or volumes."},
+			{
+				string(problem.DestinationProtected), "False", "The table or topic does not exist, and this fleet or another one has already published using a different name.",
+				"If the message names another fleet and this one is a copy of it, give the copy a table of its own. Otherwise correct the name. " +
+					"Copy `destination.replaces` from the message only if you mean to [replace the table or topic](../guides/destination.md#change-a-fleets-topic-or-table).",
+			},
+			{ReasonProvisionFailed, "False", "The database or the broker rejected a change.", "Follow the advice in the message, and read the Job's log."},
+			{ReasonPodPending, "False", "The Job's pod is not starting.", "Check the pod's events for image, node or volume problems."},
 			{ReasonPodsRefused, "False", "The cluster refuses to create the Job's pod.", "See [Ready](#ready)."},
 			{ReasonSuspended, "Unknown", "`spec.suspend` is true, so no Job starts.", ""},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionDatabaseReachable, Healthy: "True", Events: true,
-		Summary: "False as soon as one relay reports a database problem. The message says if only some relays are affected.",
+		Summary: "This condition turns False as soon as any relay reports a database problem. If only some relays are affected, the message says so.",
 		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can use the database.", ""},
 			refusedCredentials(ReasonDatabaseCredentialsRefused),
@@ -128,36 +147,36 @@ var Catalog = []Condition{
 	},
 	{
 		Name: v1alpha1.ConditionSchemaValid, Healthy: "True", Events: true,
-		Summary: "The result of the schema check. The message can list [warnings](../reference/findings.md) even when the condition is True.",
+		Summary: "This is the result of the schema check. Even when it is True, the message may list [warnings](findings.md#warnings).",
 		Reasons: append([]Reason{
-			{ReasonValid, "True", "The table can serve as an outbox.", "For warnings, `relayfleet schema check` prints the fix and `relayfleet schema apply` applies it."},
+			{ReasonValid, "True", "The table can serve as an outbox.", "If there are warnings, `relayfleet schema check` prints the fixes, and `relayfleet schema apply` adds what is missing."},
 			{ReasonNotReported, "Unknown", "No relay has checked the table yet.", "See [DatabaseReachable](#databasereachable)."},
 		}, reasonsOf(append(problem.Schema.Rows(), problem.Unknown))...),
 	},
 	{
 		Name: v1alpha1.ConditionTableOwned, Healthy: "True", Events: true,
-		Summary: "One fleet at a time works on a table and its partitions. Two fleets would split the events between their destinations, and each " +
-			"would scale for the whole backlog. Relays decide ownership in the database, across namespaces and clusters.\n\n" +
-			"A second fleet keeps one standby relay, which takes over 30 s after the owner's last relay has stopped. Suspending the owner hands the table over too. " +
-			"An owner that [protects its destination](../guides/destination.md) keeps the table from a fleet with another destination.",
+		Summary: "Only one fleet at a time can work on a table and its partitions, since two would split the events between their destinations. " +
+			"Ownership is decided in the database, so it holds across namespaces and clusters.\n\n" +
+			"A second fleet keeps one relay on standby, which takes over 30 s after the owner's last relay has stopped, even if the owner was only suspended. " +
+			"If the owner [protects its destination](../guides/destination.md), a fleet with a different destination cannot take over.",
 		Reasons: []Reason{
 			{ReasonOwned, "True", "No other fleet works on the table.", ""},
-			{ReasonRivalWaiting, "True", "A warning: the fleet that the message names waits for this table.", "Delete or suspend that fleet, or correct its table."},
+			{ReasonRivalWaiting, "True", "Warning: another fleet, named in the message, is waiting for this table.", "Delete or suspend that fleet, or correct its table."},
 			{
-				ReasonDestinationUnprotected, "True", "A warning: `destination.protect` is true, but the relays cannot record the destination.",
-				"Run `relayfleet schema apply` with `--role`. If the message names the image, update `spec.image`.",
+				ReasonDestinationUnprotected, "True", "Warning: `destination.protect` is true, but the relays cannot record the destination.",
+				"Run `relayfleet schema apply` with `--role`. If the message mentions the image, update `spec.image`.",
 			},
 			reasonOf(problem.Ownership.Row(problem.TableOwnedBy), "False"),
 			reasonOf(problem.Ownership.Row(problem.DestinationProtected), "False"),
 			reasonOf(problem.Ownership.Row(problem.TableNotOwned), "Unknown"),
 			{
 				ReasonDestinationUnprotected, "Unknown",
-				"Only for [other kinds of table](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode): the relays cannot record the destination, and `database.pooling` is Transaction.",
+				"The relays cannot record the destination, and `database.pooling` is [Transaction](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode).",
 				"Run `relayfleet schema apply` with `--role`.",
 			},
 			{
 				ReasonNotProven, "Unknown",
-				"Only for [other kinds of table](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode): `database.pooling` is Transaction, so no session can hold the lock.",
+				"`database.pooling` is [Transaction](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode), so no session can hold the ownership lock.",
 				"Make sure that no other fleet uses the table.",
 			},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [DatabaseReachable](#databasereachable)."},
@@ -165,27 +184,27 @@ var Catalog = []Condition{
 	},
 	{
 		Name: v1alpha1.ConditionBrokerReachable, Healthy: "True", Events: true,
-		Summary: "False as soon as one relay reports a problem with the broker or the topic.\n\n" +
-			"Rows that name a wrong topic leave the condition True, with a warning, while other topics flow. Topics count as flowing if " +
-			"the fleet has published an event in the last minute, or if no row has been inserted since the last publication. " +
-			"A wrong topic stays named for up to `retry.maxBackoffSeconds` after its last row has gone.",
+		Summary: "This condition turns False as soon as any relay reports a problem with the broker or the topic.\n\n" +
+			"If some rows have a wrong topic while other topics are working, it stays True with a warning. " +
+			"Other topics count as working if the fleet has published an event in the last minute, or if no row has been inserted since it last published. " +
+			"The message can go on listing a wrong topic for up to `retry.maxBackoffSeconds` after its last row is gone.",
 		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can publish.", ""},
 			refusedCredentials(ReasonBrokerCredentialsRefused),
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
-			{ReasonTopicUnavailable, "True", "A warning: rows name a topic that is missing or forbidden. They are retried, and other topics flow.", topicAction},
-			{ReasonTopicUnavailable, "False", "The named topics or partitions take no records. One of them is `spec.topic` or has an outage, or no other topic flows.", topicAction},
+			{ReasonTopicUnavailable, "True", "Warning: some rows have a topic that is missing or forbidden. They are retried, and other topics are working.", topicAction},
+			{ReasonTopicUnavailable, "False", "The topics or partitions in the message do not accept records. This is more than a warning because `spec.topic` is affected, there is an outage, or no other topic is working.", topicAction},
 		}, reasonsOf(append(problem.Broker.Rows(), problem.Unknown))...),
 	},
 	{
 		Name: v1alpha1.ConditionSchemaRegistryReachable, Healthy: "True", Events: true, Present: "with `spec.schemaRegistry`",
-		Summary: "False as soon as one relay cannot read a schema. Running relays go on with the [schemas in their cache](../guides/schema-registry.md#outages). " +
-			"Other events wait, and new relays do not become ready.",
+		Summary: "This condition turns False as soon as any relay cannot read a schema. " +
+			"Running relays keep publishing events whose [schema is cached](../guides/schema-registry.md#outages). Other events wait, and new relays do not become ready.",
 		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can read schemas.", ""},
 			refusedCredentials(ReasonRegistryCredentialsRefused),
 			{
-				ReasonVersionNotPinned, "True", "A warning: with `avroInput: Binary`, a new version would make consumers misread the events of the old one.",
+				ReasonVersionNotPinned, "True", "Warning: with `avroInput: Binary`, registering a new version would make consumers misread events that were written with the old one.",
 				"[Pin the version](../guides/schema-registry.md#change-a-schema) that the application writes.",
 			},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
@@ -193,84 +212,104 @@ var Catalog = []Condition{
 	},
 	{
 		Name: v1alpha1.ConditionPublishing, Healthy: "True", Events: true,
-		Summary: "Each relay probes the table every 10 s, apart from its claims. If publishing stops, that shows within a minute. If a dependency explains the stop, " +
-			"Publishing repeats the reason of DatabaseReachable, SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
+		Summary: "Each relay probes the table every 10 s, independently of its claims, so this condition turns False within a minute when publishing stops. " +
+			"If a dependency is the cause, the reason comes from DatabaseReachable, SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
 		Reasons: append([]Reason{
-			{ReasonProgressing, "True", "No eligible row waits, or a backlog drains.", ""},
-			{ReasonNotReported, "Unknown", "No relay has a verdict yet, or their version has no audit.", "See [BacklogKnown](#backlogknown)."},
+			{ReasonProgressing, "True", "No eligible row is waiting, or the backlog is draining.", ""},
+			{ReasonNotReported, "Unknown", "No relay has reported a result yet, or the relay image is too old to probe.", "See [BacklogKnown](#backlogknown)."},
 			{ReasonSuspended, "Unknown", "`spec.suspend` is true.", ""},
-			{ReasonCauseUnknown, "False", "An eligible row has waited for 30 s, and nothing explains it.", "Look for locked rows, a slow broker and errors in the relays' logs."},
+			{ReasonCauseUnknown, "False", "An eligible row has been waiting for 30 s for no known reason.", "Look for locked rows, a slow broker and errors in the relays' logs."},
 		}, reasonsOf(problem.Publishing.Rows())...),
 	},
 	{
 		Name: v1alpha1.ConditionBacklogKnown, Healthy: "True", Events: true,
-		Summary: "Unless this is True, the fleet keeps its size and `status.backlog` keeps the last sample, whose ages are lower bounds.",
+		Summary: "While this condition is not True, the fleet keeps its size. `status.backlog` then shows the last sample, so the real ages may be higher.",
 		Reasons: []Reason{
 			{ReasonSampled, "True", "A relay has sampled the backlog recently.", ""},
-			{ReasonTableNotSampled, "False", "Relays respond but cannot read the table.", "See [DatabaseReachable](#databasereachable) and [SchemaValid](#schemavalid)."},
-			{ReasonNoRelayAnswers, "False", "Relays run, but none responds to the operator.", "Follow the message. Network policies and the mesh must let the operator reach port 8080 of the relays."},
-			{ReasonWaitingForRelays, "Unknown", "No relay runs yet.", "See [Available](#available)."},
+			{ReasonTableNotSampled, "False", "The relays respond, but cannot read the table.", "See [DatabaseReachable](#databasereachable) and [SchemaValid](#schemavalid)."},
+			{
+				ReasonNoRelayAnswers, "False",
+				"Relays are running, but none of them responds to the operator.",
+				"Follow the advice in the message. Your network policies and service mesh must let the operator reach the relays on port 8080.",
+			},
+			{ReasonWaitingForRelays, "Unknown", "No relay is running yet.", "See [Available](#available)."},
 			{ReasonSuspended, "Unknown", "`spec.suspend` is true.", ""},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionBacklogWithinTarget, Healthy: "True", Events: true,
-		Summary: "Once False, the condition recovers when the backlog's age falls to half of the target.",
+		Summary: "After turning False, this condition recovers when the backlog age has fallen to half of the target.",
 		Reasons: []Reason{
 			{ReasonWithinTarget, "True", "No row has been due for longer than `scaling.targetBacklogAgeSeconds`.", ""},
-			{ReasonBacklogOverTarget, "False", "A row has been due for longer than the target.", "Wait if the fleet is growing. Otherwise see [the alert](alerts.md#relayfleetbacklogovertarget)."},
-			{ReasonCatchingUp, "False", "The backlog is over its target, and drains as planned. The message and `status.summary.drainSeconds` have the time left.", "Wait. The fleet needs no more relays."},
-			{ReasonRateLimited, "False", "A row has been due for longer than the target, and the fleet publishes as much as its [rate limit](../guides/scaling.md#rate-limit) or a broker's quota allows.", "Wait if the backlog shrinks. Otherwise raise `maxEventsPerSecond` or the quota: more relays do not help."},
+			{
+				ReasonBacklogOverTarget, "False",
+				"A row has been due for longer than the target.",
+				"Wait if the fleet is growing. Otherwise follow [the runbook](../operations/alerts.md#relayfleetbacklogovertarget).",
+			},
+			{
+				ReasonCatchingUp, "False",
+				"The backlog is over its target, but is draining as planned. The message and `status.summary.drainSeconds` show the time left.",
+				"Wait. The fleet needs no more relays.",
+			},
+			{
+				ReasonRateLimited, "False",
+				"The backlog is over its target, and the fleet is publishing as fast as its [rate limit](../guides/scaling.md#rate-limit) or a broker quota allows.",
+				"Wait if the backlog is shrinking. Otherwise raise `maxEventsPerSecond` or the quota, because more relays do not help.",
+			},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionBacklogOverLimit, Healthy: "False", Events: true, Present: "if `spec.backlog` sets a limit",
-		Summary: "Once True, the condition recovers when the backlog falls to 90% of the limit.",
+		Summary: "After turning True, this condition recovers when the backlog has fallen to 90% of the limit.",
 		Reasons: []Reason{
 			{ReasonWithinLimits, "False", "The backlog is within `spec.backlog`.", ""},
-			{ReasonTooManyRows, "True", "More rows are eligible or blocked than `backlog.limitRows`. From 10,000 on, that is an estimate.", "Check the other conditions for the cause."},
+			{ReasonTooManyRows, "True", "The number of eligible and blocked rows exceeds `backlog.limitRows`. Counts of 10,000 or more are estimates.", "Check the other conditions for the cause."},
 			{
 				ReasonTableTooLarge, "True", "The table is larger than `backlog.limitBytes`.",
 				"Delete published rows with `retention`, and check that VACUUM is not blocked. " +
-					"The files keep their size after a backlog: [get the space back](database.md#get-the-space-back).",
+					"The files do not shrink after a backlog, so you may have to [reclaim the space](../operations/database.md#get-the-space-back).",
 			},
-			{ReasonCountingStops, "Unknown", "The row count has reached its cap, which is below `limitRows`, and the relays give no estimate.", "Update `spec.image`, lower `limitRows`, or use `limitBytes`."},
+			{ReasonCountingStops, "Unknown", "The relay image is too old to estimate the backlog, and it stops counting below `limitRows`.", "Update `spec.image`, lower `limitRows`, or use `limitBytes`."},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionFailedEvents, Healthy: "False", Events: true,
-		Summary: "Relays neither retry nor delete a FAILED event.",
+		Summary: "A FAILED event stays in the table until you replay or discard it.",
 		Reasons: []Reason{
 			{ReasonNoFailedEvents, "False", "No row is FAILED.", ""},
 			{
 				ReasonNotRecorded, "False",
-				"Only for [other kinds of table](../guides/claims-in-rows.md#failed-events): the table has no FAILED status, so refused events are retried indefinitely.",
-				"Monitor the backlog's age instead.",
+				"The table's status column has [no FAILED value](../guides/claims-in-rows.md#failed-events), so rejected events are retried indefinitely.",
+				"Monitor the backlog age instead.",
 			},
 			{
 				ReasonEventsFailed, "True",
-				"Rows are FAILED.",
-				"Read their `last_error`, then [replay or discard them](failed-events.md). See [the alert](alerts.md#relayfleetfailedevents).",
+				"At least one row is FAILED.",
+				"Read `last_error` in those rows, then [replay or discard them](../operations/failed-events.md).",
 			},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionScalingActive, Healthy: "True",
-		Summary: "Whether the fleet's size can change. `status.scaling.reason` explains [each decision](../guides/scaling.md#reasons).",
+		Summary: "This condition shows whether the fleet can change its size. `status.scaling.reason` explains [each decision](../guides/scaling.md#reasons).",
 		Reasons: []Reason{
 			{ReasonFollowingBacklog, "True", "The size follows the backlog.", ""},
 			{ReasonManual, "True", "`spec.replicas` sets the size.", ""},
 			{ReasonSuspended, "False", "`spec.suspend` is true.", ""},
-			{string(scaling.DatabaseUnavailable), "False", "No relay can use the database, so more would not help.", "See [DatabaseReachable](#databasereachable)."},
-			{string(scaling.BrokerUnavailable), "False", "No relay can use the broker or the schema registry, or events wait for a partition, so more relays would not help.", "See [BrokerReachable](#brokerreachable) and [SchemaRegistryReachable](#schemaregistryreachable)."},
-			{string(scaling.TableOwnedBy), "False", "One standby relay waits for another fleet's table.", "See [TableOwned](#tableowned)."},
-			{string(scaling.RelaysOfBefore), "False", "All relays wait for those of the previous configuration.", "See [Reconciling](#reconciling)."},
+			{string(scaling.DatabaseUnavailable), "False", "No relay can use the database, so adding more would not help.", "See [DatabaseReachable](#databasereachable)."},
+			{
+				string(scaling.BrokerUnavailable), "False",
+				"No relay can use the broker or the schema registry, or events are waiting for a partition, so adding more would not help.",
+				"See [BrokerReachable](#brokerreachable) and [SchemaRegistryReachable](#schemaregistryreachable).",
+			},
+			{string(scaling.TableOwnedBy), "False", "Another fleet owns the table, and one relay is on standby.", "See [TableOwned](#tableowned)."},
+			{string(scaling.RelaysOfBefore), "False", "All relays are waiting for those with the previous configuration to stop.", "See [Reconciling](#reconciling)."},
 			{
 				string(scaling.CredentialsInvalid), "False",
-				"Credentials are missing or refused, so more relays would not help.",
+				"Credentials are missing or rejected, so adding relays would not help.",
 				"See [DatabaseReachable](#databasereachable) and [BrokerReachable](#brokerreachable).",
 			},
 			{string(scaling.SampleUnavailable), "Unknown", "The backlog is unknown, so the fleet keeps its size.", "See [BacklogKnown](#backlogknown)."},
@@ -278,60 +317,66 @@ var Catalog = []Condition{
 	},
 	{
 		Name:    v1alpha1.ConditionScalingLimited,
-		Summary: "Whether a limit overrides the recommended size. Both statuses are normal.",
+		Summary: "This condition shows whether a limit overrides the recommended size. Both True and False are normal.",
 		Reasons: []Reason{
 			{ReasonWithinLimits, "False", "No limit applies.", ""},
-			{string(scaling.LimitMin), "True", "Fewer relays would be enough.", "Optionally lower `scaling.minReplicas`."},
+			{string(scaling.LimitMin), "True", "Fewer relays would be enough.", "You can lower `scaling.minReplicas`."},
 			{string(scaling.LimitMax), "True", "More relays would help.", "Raise `scaling.maxReplicas` if the backlog is too old."},
 			{string(scaling.LimitTableOwner), "True", "Another fleet owns the table, so only a standby relay runs.", "See [TableOwned](#tableowned)."},
-			{string(scaling.LimitKeys), "True", "The backlog has few keys or shards, and one relay at a time works on each.", "Spread the load over more keys, or make relays faster."},
-			{string(scaling.LimitConnections), "True", "More relays would exceed `scaling.maxDatabaseConnections`.", "Raise it if the database has spare connections."},
-			{string(scaling.LimitShards), "True", "A table has 32 shards, so at most 32 relays run, even if `minReplicas` or `replicas` is higher.", "Ask for 32 or fewer. For more throughput, use several tables."},
+			{string(scaling.LimitKeys), "True", "The backlog is concentrated in a few keys or shards, and only one relay at a time can work on each.", "Spread the load over more keys, or make relays faster."},
+			{string(scaling.LimitConnections), "True", "More relays would exceed `scaling.maxDatabaseConnections`.", "Raise the limit if the database has connections to spare."},
+			{
+				string(scaling.LimitShards), "True",
+				"A table has 32 shards, so at most 32 relays run, even if `minReplicas` or `replicas` is higher.",
+				"Set 32 or fewer relays. For more throughput, use several tables.",
+			},
 			{string(scaling.LimitOperator), "True", "The recommended or requested size exceeds the operator's limit.", "Raise `--max-replicas`."},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionLeaseSafe, Healthy: "True", Events: true,
-		Summary: "Whether a slow batch finishes within the [lease](../concepts.md#lease). A lease that is too short causes duplicates, and loses no event. " +
-			"A longer lease delays the recovery from a frozen or disconnected relay: see `status.lease.recoverySeconds`.\n\n" +
-			"`status.lease.shortestSafeSeconds` is the recommended lease. The recommendation covers one claim, two sends (a batch may wait for another), two settles, " +
-			"the longest recent process stall, and a margin of a fifth of the lease (1 to 5 s). Renewal of the lease is left out, because renewal needs a responsive database. " +
-			"The recommendation rises at once, and falls 5 to 10 minutes after the last slow minute.",
+		Summary: "This condition shows whether a slow batch can finish within the [lease](../concepts.md#lease). " +
+			"A lease that is too short causes duplicates, but never loses an event. " +
+			"A longer one delays recovery from a frozen or disconnected relay, as shown in `status.lease.recoverySeconds`.\n\n" +
+			"The recommended lease is in `status.lease.shortestSafeSeconds`. " +
+			"It allows for one claim, two sends and two settles (a batch may have to wait for another), the longest recent process stall, " +
+			"and a margin of 20% of the lease (1 to 5 s). It does not count on renewals, which need a responsive database. " +
+			"The value rises immediately, and falls again 5 to 10 minutes after the last slow batch.",
 		Reasons: []Reason{
-			{ReasonLeaseLongEnough, "True", "The lease covers the measured times.", "Optionally lower it to `status.lease.shortestSafeSeconds` for faster recovery."},
+			{ReasonLeaseLongEnough, "True", "The lease covers the measured times.", "For faster recovery, you can lower it to `status.lease.shortestSafeSeconds`."},
 			{
 				ReasonLeaseTooShort, "False",
 				"A slow batch can outlast the lease.",
-				"Set `leaseDurationSeconds` to at least `status.lease.shortestSafeSeconds`. Or fix the slow step in `status.lease`: the database (claim, settle), the " +
-					"broker (send), or the node and `pod.resources.limits.cpu` (pause).",
+				"Set `leaseDurationSeconds` to at least `status.lease.shortestSafeSeconds`, or speed up the step that `status.lease` shows to be slow. " +
+					"For claim and settle, look at the database; for send, at the broker; and for pause, at the node and `pod.resources.limits.cpu`.",
 			},
 			{ReasonNotReported, "Unknown", "No relay has reported latencies yet.", ""},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionKeyOrderKept, Healthy: "True", Events: true, Present: "with `ordering.mode: Key`, the default",
-		Summary: "Whether consumers can rely on the order of each key's events.",
+		Summary: "This condition shows whether consumers can rely on receiving each key's events in order.",
 		Reasons: []Reason{
-			{ReasonPartitionsUnchanged, "True", "The topic has gained no partition in the last hour.", ""},
-			{ReasonPartitionsAdded, "False", "The topic has gained partitions, so keys may have moved.", "Let consumers catch up before you rely on ordering again."},
-			{ReasonSequenceNotRising, "False", "The numbers that order events [may not rise](../guides/ordering.md#the-ordering-column), so relays claim nothing.", "See [SchemaValid](#schemavalid)."},
+			{ReasonPartitionsUnchanged, "True", "No partition was added to the topic in the last hour.", ""},
+			{ReasonPartitionsAdded, "False", "Partitions were added to the topic, so keys may have moved.", "Let consumers catch up before you rely on ordering again."},
+			{ReasonSequenceNotRising, "False", "The [ordering column](../guides/ordering.md#the-ordering-column) is not guaranteed to increase, so relays claim nothing.", "See [SchemaValid](#schemavalid)."},
 			reasonOfWarning(problem.SequenceUnverified, "Unknown"),
-			{ReasonTopicsOfRows, "Unknown", "Rows name their topics, whose partition counts are not monitored.", "Let consumers catch up when you add partitions."},
+			{ReasonTopicsOfRows, "Unknown", "Rows choose their own topics, and relays do not monitor the partition counts of those.", "Let consumers catch up when you add partitions."},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BrokerReachable](#brokerreachable)."},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionNotificationsHeard, Healthy: "True", Events: true, Present: "with `wakeUp.mode: Notify`",
-		Summary: "Affects latency only: without notifications, relays poll the table.",
+		Summary: "This condition affects only latency, because relays fall back to polling when notifications do not arrive.",
 		Reasons: append([]Reason{
-			{ReasonHeard, "True", "New rows cause a notification.", ""},
+			{ReasonHeard, "True", "The relays are notified of new rows.", ""},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [DatabaseReachable](#databasereachable)."},
 		}, reasonsOf(problem.Notifications.Rows())...),
 	},
 	{
 		Name: v1alpha1.ConditionSpansExported, Healthy: "True", Events: true, Present: "with `spec.tracing.collector`",
-		Summary: "Affects traces only: events are published without a working collector. The condition follows each relay's last export, " +
-			"so it changes only when events have a sampled trace context.",
+		Summary: "This condition affects only traces, and events are published even while the collector is down. " +
+			"It reflects each relay's last export, so it changes only when events carry a sampled trace context.",
 		Reasons: append([]Reason{
 			{ReasonExported, "True", "The collector accepts spans.", ""},
 			refusedCredentials(ReasonCollectorCredentialsRefused),
@@ -340,46 +385,51 @@ var Catalog = []Condition{
 	},
 }
 
-const topicAction = "Create, allow or repair the topic. If its name is a mistake, see [Rows with a wrong topic](failed-events.md#rows-with-a-wrong-topic)."
+const topicAction = "Create the topic, grant access to it, or repair it. If the name is a mistake, see [Rows with a wrong topic](../operations/failed-events.md#rows-with-a-wrong-topic)."
 
 // ReplayReasons are the reasons of an OutboxReplay, with the status of its condition Ready.
 var ReplayReasons = append([]Reason{
 	{ReasonDryRun, "True", "The dry run has finished.", "Check `status.selected`, then set `execute: true`."},
-	{ReasonReplayed, "True", "The replay is complete. `status.skipped` counts rows that other writers changed meanwhile.", "If `status.failedAgain` is above zero, [list those events](failed-events.md#find-them)."},
+	{
+		ReasonReplayed, "True",
+		"The replay is complete. `status.skipped` counts the rows that someone else changed in the meantime.",
+		"If `status.failedAgain` is above zero, [list those events](../operations/failed-events.md#find-them).",
+	},
 	{ReasonDiscarded, "True", "The discard is complete.", ""},
-	{ReasonMarkedFailed, "True", "The waiting rows of the selected topics are FAILED.", "[Correct or discard them](failed-events.md#rows-with-a-wrong-topic)."},
-	{ReasonRelayMissing, "False", "The OutboxRelay does not exist.", "Create it, or create another replay with the right name."},
-	{ReasonStarting, "False", "The Job's pod has not started.", "Wait. If it lasts, check the events of the Job and its pod."},
-	{ReasonCounting, "False", "The dry run counts the selected rows, and changes none.", "Wait."},
+	{ReasonMarkedFailed, "True", "The waiting rows of the selected topics have been marked FAILED.", "[Correct or discard those rows](../operations/failed-events.md#rows-with-a-wrong-topic)."},
+	{ReasonRelayMissing, "False", "The OutboxRelay does not exist.", "Create the OutboxRelay, or create another replay with the right name."},
+	{ReasonStarting, "False", "The Job's pod has not started.", "Wait. If this persists, check the events of the Job and its pod."},
+	{ReasonCounting, "False", "The dry run is counting the selected rows without changing them.", "Wait."},
 	{ReasonRunning, "False", "The replay is running.", "Wait."},
 	{ReasonChildTerminating, "False", "An earlier Job or the namespace is being deleted.", "See [Reconciling](#reconciling)."},
 	{ReasonPodsRefused, "False", "The cluster refuses to create the pod.", "See [Ready](#ready)."},
 	{ReasonRetrying, "False", "A request to the API server failed.", "See [Reconciling](#reconciling)."},
-	{ReasonSuspending, "False", "The replay finishes its batch and stops.", "Wait."},
+	{ReasonSuspending, "False", "The replay is finishing its batch, and will then stop.", "Wait."},
 	{ReasonSuspended, "False", "`spec.suspend` is true.", "Set it to false to continue."},
 	{
 		ReasonNotRecorded, "False",
-		"Stalled: the table has no FAILED status. Only for [other kinds of table](../guides/claims-in-rows.md#failed-events).",
+		"Stalled: the table's status column has [no FAILED value](../guides/claims-in-rows.md#failed-events).",
 		"Map `statuses.failed` in the OutboxRelay.",
 	},
 	{ReasonDeadlineExceeded, "False", "Stalled: the Job ran out of time.", "Raise `activeDeadlineSeconds` to continue."},
-	{ReasonReplayFailed, "False", "Stalled: the Job's pods fail.", "Read the pod's log, then delete the Job to continue."},
-	{ReasonForeignObject, "False", "Stalled: another object has a child's name.", "See [Stalled](#stalled)."},
-	{ReasonChildRejected, "False", "Stalled: the API server refuses a child.", "See [Stalled](#stalled)."},
-	{ReasonCloudRoleForbidden, "False", "Stalled: the OutboxRelay asks for a cloud role, which the operator forbids.", "See [Stalled](#stalled)."},
-	{ReasonSettingsInvalid, "False", "Stalled: the spec results in invalid settings.", "See [Stalled](#stalled)."},
+	{ReasonReplayFailed, "False", "Stalled: the Job's pods keep failing.", "Read the pod's log, then delete the Job to continue."},
+	{ReasonForeignObject, "False", "Stalled: another object has a name that the replay needs.", "See [Stalled](#stalled)."},
+	{ReasonChildRejected, "False", "Stalled: the API server rejects one of the replay's objects.", "See [Stalled](#stalled)."},
+	{ReasonCloudRoleForbidden, "False", "Stalled: the OutboxRelay requests a cloud role, which the operator forbids.", "See [Stalled](#stalled)."},
+	{ReasonSettingsInvalid, "False", "Stalled: the spec translates into invalid settings.", "See [Stalled](#stalled)."},
 	{ReasonUndecodable, "False", "Stalled: the replay or its OutboxRelay cannot be decoded.", "See [Stalled](#stalled)."},
 }, reasonsOf(append(problem.Replay.Rows(), problem.Unknown))...)
 
 func refusedCredentials(reason string) Reason {
 	return Reason{
-		reason, "True", "A warning: the credentials in the Secret are missing, malformed or refused. Running relays continue with their previous login, which a restart loses.",
-		"Correct what the message names, or finish the [rotation](security.md#credentials) at the server. Do not restart the relays until the warning has gone.",
+		reason, "True", "Warning: the credentials in the Secret are missing, malformed or rejected. Running relays keep using the previous ones until they restart.",
+		"Correct the Secret named in the message, or finish the [rotation](../operations/security.md#credentials) on the server. " +
+			"Do not restart the relays until the warning is gone.",
 	}
 }
 
 func reasonOf(row problem.Row, status metav1.ConditionStatus) Reason {
-	return Reason{row.Reason, status, row.LinkedMeaning(), row.Action}
+	return Reason{row.Reason, status, row.Meaning, row.Action}
 }
 
 func reasonOfWarning(code problem.Code, status metav1.ConditionStatus) Reason {
@@ -411,7 +461,7 @@ var conditionOf = map[problem.Dependency]string{
 func reasonsThatNeedAUser() (reasons []Reason) {
 	for _, row := range problem.Rows() {
 		if condition := conditionOf[row.Dependency]; condition != "" && row.Recovery == problem.NeedsUser {
-			reasons = append(reasons, Reason{row.Reason, "True", row.LinkedMeaning(), fmt.Sprintf("See [%s](#%s).", condition, strings.ToLower(condition))})
+			reasons = append(reasons, Reason{row.Reason, "True", row.Meaning, fmt.Sprintf("See [%s](#%s).", condition, strings.ToLower(condition))})
 		}
 	}
 	return reasons

@@ -17,25 +17,25 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-var rewritePage = flag.Bool("rewrite", false, "write the troubleshooting page instead of comparing with it")
+var rewritePage = flag.Bool("rewrite", false, "write the page of conditions instead of comparing with it")
 
-func TestTroubleshootingPageIsCurrent(t *testing.T) {
+func TestConditionsPageIsCurrent(t *testing.T) {
 	t.Parallel()
-	const path = "../../docs/operations/troubleshooting.md"
+	const path = "../../docs/reference/conditions.md"
 	if *rewritePage {
-		require.NoError(t, os.WriteFile(path, []byte(troubleshootingPage()), 0o644))
+		require.NoError(t, os.WriteFile(path, []byte(conditionsPage()), 0o644))
 	}
-	require.Equal(t, troubleshootingPage(), string(must(os.ReadFile(path))), "edit conditions/catalog.go or the row in relay/problem, then run this test with -rewrite")
+	require.Equal(t, conditionsPage(), string(must(os.ReadFile(path))), "edit conditions/catalog.go or the row in relay/problem, then run this test with -rewrite")
 }
 
-func troubleshootingPage() string {
+func conditionsPage() string {
 	var index, sections strings.Builder
 	for _, c := range conditions.Catalog {
 		fmt.Fprintf(&index, "| [%s](#%s) | %s | %s |\n", c.Name, strings.ToLower(c.Name), cmp.Or(c.Healthy, "-"), cmp.Or(c.Present, "always"))
 		fmt.Fprintf(&sections, "## %s\n\n%s\n\n%s\n", c.Name, c.Summary, reasonTable(c.Reasons))
 	}
 	return strings.NewReplacer("{index}\n", index.String(), "{conditions}\n", sections.String(), "{replay}\n", reasonTable(conditions.ReplayReasons)).
-		Replace(string(must(os.ReadFile("testdata/troubleshooting.tmpl"))))
+		Replace(string(must(os.ReadFile("testdata/conditions.tmpl"))))
 }
 
 func reasonTable(reasons []conditions.Reason) string {

@@ -10,7 +10,8 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// Condition describes a condition type of OutboxRelay. Its texts are Markdown.
+// Condition describes a condition type of OutboxRelay. Its texts are Markdown, with links relative
+// to docs/reference.
 type Condition struct {
 	Name string
 	// Healthy is empty if neither True nor False is the expected status.
@@ -94,5 +95,5 @@ func bestAction(reason string, own, others []Reason) (action string) {
 }
 
 // IsReference is true for an action that only links to other sections of
-// docs/operations/troubleshooting.md.
+// docs/reference/conditions.md.
 func IsReference(action string) bool { return strings.HasPrefix(action, "See [") }

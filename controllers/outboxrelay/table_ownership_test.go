@@ -26,5 +26,5 @@ func TestStandbySizeSurvivesMissingReports(t *testing.T) {
 	require.EqualValues(t, 1, scopeWith(o).caps(Limits{}).Apply(three).Desired, "no answer")
 	require.EqualValues(t, 1, scopeWith(o, withTable(problem.Unchecked)).caps(Limits{}).Apply(three).Desired)
 	require.EqualValues(t, 1, scopeWith(o, withTable(problem.Unreachable)).caps(Limits{}).Apply(three).Desired)
-	require.EqualValues(t, 3, scopeWith(o, withTable(problem.OK)).caps(Limits{}).Apply(three).Desired, "the other fleet has gone")
+	require.EqualValues(t, 3, scopeWith(o, withTable(problem.OK)).caps(Limits{}).Apply(three).Desired, "the other fleet has stopped")
 }

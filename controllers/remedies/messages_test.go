@@ -32,7 +32,7 @@ func TestEveryRowGivesAMessage(t *testing.T) {
 func TestSchemaWarningsAreTruncated(t *testing.T) {
 	t.Parallel()
 	require.Empty(t, WarningsNote(nil))
-	require.Equal(t, "; warnings: an index is missing, which an ORM's migrations drop unless its model declares it (IndexMissing); relayfleet schema check prints the fix", WarningsNote([]problem.Code{problem.IndexMissing}))
+	require.Equal(t, "; warnings: an index is missing, perhaps dropped by an ORM whose model does not declare it (IndexMissing); relayfleet schema check prints the fix", WarningsNote([]problem.Code{problem.IndexMissing}))
 	require.Contains(t, WarningsNote(problem.WarningCodes()), fmt.Sprintf("and %d more", len(problem.WarningCodes())-4))
 }
 

@@ -47,13 +47,13 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"unreachable database": {
 			databaseProblem(problem.Unreachable), v1alpha1.ConditionDatabaseReachable,
 			"DatabaseUnreachable",
-			`no connection to the database: check that it runs, host and port in Secret "orders-db-app" with key "uri", and network policies`,
+			`no connection to the database: check that it is running, and check the host and port in Secret "orders-db-app" with key "uri" and your network policies`,
 			conditions.ReasonRelaysRunning, status.CurrentStatus,
 		},
 		"weaker TLS than asked for": {
 			databaseProblem(problem.TLSTooWeak), v1alpha1.ConditionDatabaseReachable,
 			"TLSTooWeak",
-			`Secret "orders-db-app" with key "uri" asks for a weaker sslmode than spec.database.tls.mode: raise the one or lower the other`,
+			`Secret "orders-db-app" with key "uri" has a weaker sslmode than spec.database.tls.mode: raise the sslmode, or lower the mode in the spec`,
 			"TLSTooWeak", status.FailedStatus,
 		},
 		"certificate not accepted": {
@@ -65,7 +65,7 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"missing database": {
 			databaseProblem(problem.DatabaseMissing), v1alpha1.ConditionDatabaseReachable,
 			"DatabaseMissing",
-			`the server has no database of the name in Secret "orders-db-app" with key "uri": create it, or correct the name`,
+			`the database named in Secret "orders-db-app" with key "uri" does not exist: create it, or correct the name`,
 			"DatabaseMissing", status.InProgressStatus,
 		},
 		"missing table": {
@@ -76,7 +76,7 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		},
 		"missing columns": {
 			schemaProblem(problem.ColumnsMissing, "lease_until", "generation"), v1alpha1.ConditionSchemaValid,
-			"ColumnsMissing", `table "public.outbox" lacks columns generation, lease_until: relayfleet schema check says which to add, and which spec.mapping can leave out`,
+			"ColumnsMissing", `table "public.outbox" lacks columns generation, lease_until: relayfleet schema check shows which ones to add, and which ones you can turn off in spec.mapping`,
 			"ColumnsMissing", status.InProgressStatus,
 		},
 		"missing grant": {
@@ -88,7 +88,7 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"row security": {
 			schemaProblem(problem.RowSecurity), v1alpha1.ConditionSchemaValid,
 			"RowSecurity",
-			`row security decides which rows of table "public.outbox" the database user sees: give the user a policy USING (true), or BYPASSRLS`,
+			`row security may hide rows of table "public.outbox" from the database user: give the user a policy USING (true), or BYPASSRLS`,
 			"RowSecurity", status.InProgressStatus,
 		},
 		"undeclared pooler": {
@@ -101,7 +101,7 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"unreachable broker": {
 			brokerProblem(problem.Unreachable), v1alpha1.ConditionBrokerReachable,
 			"BrokerUnreachable",
-			"no connection to kafka:9092: check that the broker runs, spec.kafka.bootstrapServers, its advertised addresses, and network policies",
+			"no connection to kafka:9092: check that the broker is running, and check spec.kafka.bootstrapServers, the advertised listeners and your network policies",
 			conditions.ReasonRelaysRunning, status.CurrentStatus,
 		},
 		"missing topic": {

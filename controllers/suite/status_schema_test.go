@@ -23,7 +23,7 @@ func TestSchemaValidListsWarnings(t *testing.T) {
 	f.startOperator()
 	f.markDeployed(1)
 	c := f.waitFor(v1alpha1.ConditionSchemaValid, metav1.ConditionTrue, conditions.ReasonValid)
-	require.Equal(t, `table "public.outbox" can serve as an outbox; warnings: claimed rows without a lease, which no relay takes (RowsWithoutLease), `+
-		`an index is missing, which an ORM's migrations drop unless its model declares it (IndexMissing); relayfleet schema check prints the fix`, c.Message)
+	require.Equal(t, `table "public.outbox" can serve as an outbox; warnings: some claimed rows have no lease, so no relay picks them up (RowsWithoutLease), `+
+		`an index is missing, perhaps dropped by an ORM whose model does not declare it (IndexMissing); relayfleet schema check prints the fix`, c.Message)
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 }

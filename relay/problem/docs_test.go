@@ -14,15 +14,20 @@ import (
 var rewrite = flag.Bool("rewrite", false, "write the derived parts of the docs instead of comparing with them")
 
 func TestFindingsPageIsCurrent(t *testing.T) {
-	var rows strings.Builder
-	for _, severity := range []Severity{Blocking, Warning, Info} {
-		for _, r := range table {
-			if r.Severity == severity {
-				fmt.Fprintf(&rows, "| %s | %s | %s |\n", r.Code, r.Severity, strings.ReplaceAll(r.LinkedMeaning(), "../reference/findings.md#", "#"))
-			}
+	const path = "../../docs/reference/findings.md"
+	rows := map[Severity]string{}
+	var onlyInRows []string
+	for _, r := range table {
+		if r.Meaning == "" {
+			onlyInRows = append(onlyInRows, string(r.Code))
+			continue
 		}
+		rows[r.Severity] += fmt.Sprintf("| %s | %s |\n", r.Code, strings.ReplaceAll(r.Meaning, "(findings.md#", "(#"))
 	}
-	requireCurrent(t, "../../docs/reference/findings.md", `\| code \| severity \| meaning \|\n.*\n((?:\|.*\n)+)`, rows.String())
+	for severity, column := range map[Severity]string{Blocking: "blocking finding", Warning: "warning", Info: "suggestion"} {
+		requireCurrent(t, path, `\| `+column+` \| meaning \|\n.*\n((?:\|.*\n)+)`, rows[severity])
+	}
+	requireCurrent(t, path, `only on such a table: ([^.]+)\.`, strings.Join(onlyInRows, ", "))
 }
 
 func TestFindingsOfClaimsInRowsAreCurrent(t *testing.T) {

@@ -4,7 +4,7 @@
 // A problem is one Row. The rows are in dependencies.go (a dependency cannot be used), warnings.go
 // (the schema check warns) and publishing.go (events wait). The lists of codes, the operator's
 // reasons and messages, the labels of relayfleet_table_findings and the tables of
-// docs/reference/findings.md and docs/operations/troubleshooting.md derive from them.
+// docs/reference/findings.md and docs/reference/conditions.md derive from them.
 //
 // To add a problem, write its row, and return its code from the check that finds it. Then update
 // the docs:

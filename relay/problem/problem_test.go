@@ -15,7 +15,7 @@ func TestEveryRowIsComplete(t *testing.T) {
 		require.False(t, seen[key], "%s has two rows", key)
 		seen[key] = true
 		require.NotEmpty(t, r.Dependency, key)
-		require.NotEmpty(t, r.Meaning, key)
+		require.NotEmpty(t, r.Meaning+r.InRows, key)
 		if r.Dependency == Schema {
 			require.NotEmpty(t, r.Severity, key)
 		}
@@ -25,6 +25,7 @@ func TestEveryRowIsComplete(t *testing.T) {
 		makesUnusable := !r.isAdvice() && r.Dependency != Publishing && r.Dependency != Notifications && r.Dependency != Collector
 		require.Equal(t, makesUnusable, r.Recovery != "", "%s: exactly the problems that make a dependency unusable have a Recovery", key)
 		if makesUnusable {
+			require.NotEmpty(t, r.Meaning, key)
 			require.NotEmpty(t, r.Action, key)
 		}
 	}

@@ -6,22 +6,22 @@ var (
 	RowsHidden = define("RowsHidden", Row{
 		Dependency: Publishing,
 		Message:    "row security may hide events from the relays",
-		Meaning:    "Row security may hide events from the relays.",
-		Action:     "Give the role a policy `USING (true)`, or BYPASSRLS.",
+		Meaning:    "Row-level security may be hiding events from the relays.",
+		Action:     "Give the role a `USING (true)` policy, or BYPASSRLS.",
 	})
 	ShardWithoutOwner = define("ShardWithoutOwner", Row{
 		Dependency: Publishing,
 		Message:    "a shard has had no working owner for longer than a lease",
 		Meaning:    "A shard has had no working owner for longer than a lease.",
-		Action:     "End the session that holds its advisory lock. Make a pooler in session mode reset sessions with DISCARD ALL.",
+		Action:     "End the session that holds the shard's advisory lock. If you use a pooler in session mode, have it reset sessions with DISCARD ALL.",
 	})
 	RowsNotServed = define("RowsNotServed", Row{
 		Dependency: Publishing,
 		Message:    "eligible events wait and are not published",
-		Meaning: "An eligible row has waited for 30 s, or rows wait while a session [locks the journal](../reference/findings.md#a-locked-journal). " +
-			"The message names the likely cause, or that session.",
-		Action: "If a session locks the journal, end its transaction, unless its commit [waits for a standby](../reference/findings.md#a-missing-standby). " +
-			"Otherwise run [`relayfleet schema check`](#4-check-the-table), which prints the fix.",
+		Meaning: "An eligible row has been waiting for 30 s, or rows are waiting while a session [locks the journal](findings.md#a-locked-journal). " +
+			"The message gives the likely cause, or identifies the session.",
+		Action: "If a session has locked the journal, end its transaction, unless its commit is [waiting for a standby](findings.md#a-missing-standby). " +
+			"Otherwise run [`relayfleet schema check`](../operations/troubleshooting.md#4-check-the-table), which prints the fix.",
 	})
 	// TableUnusable has no Action, because the condition takes the reason of its cause.
 	TableUnusable = define("TableUnusable", Row{
@@ -35,17 +35,16 @@ var (
 var (
 	NotHeard = define("NotHeard", Row{
 		Dependency: Notifications,
-		Message: "relays do not receive notifications on {channel} and poll the table instead: " +
-			"check that the connection goes to a primary and bypasses poolers; the relays' logs say more",
-		Meaning: "Notifications do not reach the relays.",
+		Message: "relays do not receive notifications on {channel} and poll the table instead: check that the connection goes to a primary and bypasses poolers; " +
+			"the relays' logs have the details",
+		Meaning: "[Notifications do not reach](findings.md#missing-notifications) the relays.",
 		Action:  "Connect to the primary directly, without a pooler.",
 	})
 	NotAnnounced = define("NotAnnounced", Row{
 		Dependency: Notifications,
-		Message: "new rows come without a notification of {channel}, so relays poll the table instead: " +
-			"create the trigger that notifies it, or correct spec.wakeUp.channel",
-		Meaning: "New rows cause no notification.",
-		Action:  "Create the [trigger](../guides/tables.md#your-own-trigger), or correct `wakeUp.channel`.",
+		Message:    "new rows arrive without a notification on {channel}, so relays poll the table instead: create the trigger that notifies it, or correct spec.wakeUp.channel",
+		Meaning:    "New rows arrive without a notification.",
+		Action:     "Create the [trigger](../guides/tables.md#your-own-trigger), or correct `wakeUp.channel`.",
 	})
 )
 
@@ -53,14 +52,14 @@ var (
 var (
 	CollectorLoginRefused = define("CollectorLoginRefused", Row{
 		Dependency: Collector,
-		Message:    "the collector refuses the relays' login, so spans are lost while events are published: check spec.tracing.collector.authentication and its Secret",
-		Meaning:    "The collector answers 401 or 403.",
-		Action:     "Correct `tracing.collector.authentication` or its Secret. Relays reload the Secret by themselves.",
+		Message:    "the collector refuses the relays' login, so spans are lost, although events are still published: check spec.tracing.collector.authentication and its Secret",
+		Meaning:    "The collector responds with 401 or 403.",
+		Action:     "Correct `tracing.collector.authentication` or its Secret, which the relays reload automatically.",
 	})
 	CollectorFailed = define("CollectorFailed", Row{
 		Dependency: Collector,
-		Message:    "the relays cannot export spans, while events are published: their logs say why",
-		Meaning:    "Three exports in a row have failed for another cause, such as the network, TLS or a missing Secret.",
-		Action:     "Check that the collector runs, and that `tracing.collector.url` is its address for OTLP over HTTP.",
+		Message:    "the relays cannot export spans, although events are still published: their logs say why",
+		Meaning:    "Three exports in a row have failed for another reason, such as a network or TLS error or a missing Secret.",
+		Action:     "Check that the collector is running, and that `tracing.collector.url` is its OTLP/HTTP endpoint.",
 	})
 )

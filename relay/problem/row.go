@@ -44,24 +44,14 @@ type Row struct {
 	// Variants replace Message for a problem with a certain detail. The first that matches applies.
 	Variants []Variant
 
-	// Meaning and Action are Markdown for the docs. The plugin prints Action too. A link in Meaning
-	// starts with "../" and the page's folder, because pages of two folders show it. A warning needs
-	// no Action: the schema check prints the fix.
+	// Meaning and Action are Markdown for the docs. Their links are relative to docs/reference. The
+	// plugin prints Action too, without its links. A warning needs no Action, because the schema check
+	// prints the fix.
 	Meaning, Action string
 	// InRows says what differs with claims in rows, because Meaning and Action describe the default
-	// table. Only docs/guides/claims-in-rows.md shows the text. The other pages link there.
+	// table. Only docs/guides/claims-in-rows.md shows it. A finding that the default table never has
+	// sets InRows and leaves Meaning empty.
 	InRows string
-}
-
-// onlyInRows is the Meaning of a finding that the default table never has.
-const onlyInRows = "The default table never has this finding."
-
-// LinkedMeaning returns Meaning, followed by a link to InRows if the row has that text.
-func (r Row) LinkedMeaning() string {
-	if r.InRows == "" {
-		return r.Meaning
-	}
-	return r.Meaning + " See [other kinds of table](../guides/claims-in-rows.md#findings)."
 }
 
 // Variant is the message for a problem whose details include Detail.

@@ -164,7 +164,7 @@ var markdownLink = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
 // plainText removes the links of an action. An action that is only links names their page instead.
 func plainText(action string) string {
 	if conditions.IsReference(action) {
-		action = strings.TrimSuffix(action, ".") + " in docs/operations/troubleshooting.md."
+		action = strings.TrimSuffix(action, ".") + " in docs/reference/conditions.md."
 	}
 	return markdownLink.ReplaceAllString(action, "$1")
 }
