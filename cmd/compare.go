@@ -25,12 +25,12 @@ func newCompare() *cobra.Command {
 		Short: "Compares a topic's newest records with what relays would send",
 		Long: `Compares a topic's newest records with what relays would send.
 
-Run this command before relays replace another publisher, such as Debezium. The command finds the
-row of each record, encodes the row as a relay would, and shows the differences. If another encoding
-would match, the output names that encoding.
+Run this before relays replace another publisher, such as Debezium. It finds the row behind each
+record, encodes it as a relay would, and shows the differences. If another encoding would match, it
+tells you which.
 
-The command changes nothing and joins no consumer group. The exit status is 1 if a record differs,
-or if there was nothing to compare.`,
+It changes nothing and joins no consumer group. The exit status is 1 if a record differs or if there
+was nothing to compare.`,
 		Example: `  relayfleet compare --config relay.yaml --uri-file owner-uri`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -21,8 +21,8 @@ func newFailed() *cobra.Command {
 		Short: "Lists, replays and discards FAILED events",
 		Long: `Lists, replays and discards FAILED events.
 
-An event is FAILED when relays have stopped trying to publish it, for example because the broker
-refused the record as too large. The row stays in the table until you replay or discard the event.`,
+An event is FAILED when relays have stopped trying to publish it, for example because it is too
+large for the broker. It stays in the table until you replay or discard it.`,
 		Example: `  relayfleet failed list --config relay.yaml`,
 	}
 	c.AddCommand(newFailedList(), newFailedShow(), newFailedReplay(), newFailedDiscard(), newFailedMark())
@@ -38,7 +38,7 @@ type selectionFlags struct {
 func (f *selectionFlags) add(c *cobra.Command, limit int64) {
 	f.source.add(c)
 	c.Flags().StringVar(&f.before, "failed-before", "", "select events that failed before this time, such as 2026-12-01T10:00:00Z")
-	c.Flags().StringVar(&f.before, "until", "", "select events before this time; another name for --failed-before")
+	c.Flags().StringVar(&f.before, "until", "", "an alias for --failed-before")
 	c.MarkFlagsMutuallyExclusive("failed-before", "until")
 	c.Flags().StringVar(&f.since, "since", "", "select events from this time on, such as 2026-12-01T09:00:00Z (default: any time)")
 	c.Flags().StringSliceVar(&f.rows.Topics, "for-topic", nil, "select the events of these topics (default: all)")

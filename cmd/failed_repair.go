@@ -22,10 +22,10 @@ func newFailedReplay() *cobra.Command {
 		Short: "Queues FAILED events to be published again",
 		Long: `Queues FAILED events to be published again.
 
-Without --execute, the command is a dry run that only counts the events.
+Without --execute, this is a dry run that only counts the events.
 
 Each replayed event is recorded in the audit table relayfleet_replay. If the command is interrupted,
-run the same command again: the replay resumes, and no event is replayed twice.`,
+run it again. It resumes where it stopped, and replays no event twice.`,
 		Example: `  # Count the events. Then add --execute to replay them.
   relayfleet failed replay --config relay.yaml --failed-before 2026-12-01T10:00:00Z --reason 'limit raised'`,
 	})
@@ -39,10 +39,9 @@ func newFailedDiscard() *cobra.Command {
 		Short: "Discards FAILED events, so that later events of their keys can be published",
 		Long: `Discards FAILED events, so that later events of their keys can be published.
 
-Without --execute, the command is a dry run that only counts the events.
+Without --execute, this is a dry run that only counts the events.
 
-A discarded event is never published. The event moves from the outbox into the audit table
-relayfleet_replay.`,
+A discarded event is never published. It moves from the outbox to the audit table relayfleet_replay.`,
 		Example: `  # Check the selection. Then add --execute to discard the event.
   relayfleet failed discard --config relay.yaml --id 4711 --failed-before 2026-12-01T10:00:00Z --reason 'a test order'`,
 	})
@@ -54,11 +53,11 @@ func newFailedMark() *cobra.Command {
 		Short: "Marks the waiting events of a wrong topic as FAILED",
 		Long: `Marks the waiting events of a wrong topic as FAILED.
 
-Without --execute, the command is a dry run that only counts the events.
+Without --execute, this is a dry run that only counts the events.
 
-Use this command when rows name a topic that will never exist. The command selects the events of
-that topic that were created before --until, and records them in the audit table relayfleet_replay.
-Once the events are FAILED, you can list, correct or discard them.`,
+Use this when rows specify a topic that will never exist. It selects that topic's events from before
+--until and records them in the audit table relayfleet_replay. Once they are FAILED, you can list,
+correct or discard them.`,
 		Example: `  # Count the events. Then add --execute to mark them.
   relayfleet failed mark --config relay.yaml --for-topic ordres --until 2026-12-01T10:00:00Z --reason 'mistyped topic'`,
 	})
@@ -88,8 +87,8 @@ func newRepair(r *settings.Replay, c *cobra.Command) *cobra.Command {
 	f.add(c, 0)
 	c.Flags().Lookup("limit").Usage = "the maximum number of events, oldest first (default: 100000)"
 	c.Flags().BoolVar(&r.Execute, "execute", false, "change the rows instead of counting them")
-	c.Flags().StringVar(&r.Reason, "reason", "", "why you do this, for the audit table (required)")
-	c.Flags().StringVar(&r.RequestedBy, "requested-by", currentUser(), "who asks for this, for the audit table")
+	c.Flags().StringVar(&r.Reason, "reason", "", "the reason to record in the audit table (required)")
+	c.Flags().StringVar(&r.RequestedBy, "requested-by", currentUser(), "the requester to record in the audit table")
 	c.Flags().IntVar(&r.RowsPerSecond, "rows-per-second", 500, "the maximum number of rows to change per second")
 	_ = c.MarkFlagRequired("reason") // Fails only for an unknown flag.
 	c.MarkFlagsOneRequired("failed-before", "until")

@@ -101,11 +101,11 @@ func TestFailedEventsFromATerminal(t *testing.T) {
 	_, err = run(t, append(replay, "--requested-by", "")...)
 	require.ErrorContains(t, err, "add --requested-by")
 	_, err = run(t, "failed", "replay", "--config", config, "--failed-before", "2999-01-01T00:00:00Z", "--reason", "x")
-	require.ErrorContains(t, err, "still to come")
+	require.ErrorContains(t, err, "is in the future")
 	_, err = conn.Exec(t.Context(), "DROP TABLE relayfleet_replay")
 	require.NoError(t, err)
 	_, err = run(t, replay...)
-	require.ErrorContains(t, err, "`relayfleet schema apply` makes it")
+	require.ErrorContains(t, err, "`relayfleet schema apply` creates it")
 }
 
 func TestDiscardFromATerminal(t *testing.T) {

@@ -30,8 +30,8 @@ func newHealth() *cobra.Command {
 		Short: "Checks whether the relay on this machine can publish",
 		Long: `Checks whether the relay on this machine can publish.
 
-Use this command as the health check of a container. The exit status is 0 if the relay can publish,
-and 1 otherwise.`,
+Use this as a container's health check. The exit status is 0 if the relay can publish, and 1
+otherwise.`,
 		Example: `  relayfleet health`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -40,29 +40,29 @@ func newManager() *cobra.Command {
 		Short: "Runs the Kubernetes operator",
 		Long: `Runs the Kubernetes operator.
 
-The manager runs a fleet of relays for each OutboxRelay. The installation starts this command in the
-Deployment relayfleet-manager.`,
+The manager runs a fleet of relays for each OutboxRelay. A standard installation starts it in the
+relayfleet-manager Deployment.`,
 		Example: `  # Serve two namespaces, as one of several managers
   relayfleet manager --leader-elect --namespaces shop,billing`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return runManager(c, f) },
 	}
 	o := &f.options
-	c.Flags().DurationVar(&o.PollInterval, "poll-interval", 15*time.Second, "how often relays are asked for their report; at least 5s")
+	c.Flags().DurationVar(&o.PollInterval, "poll-interval", 15*time.Second, "how often to poll the relays for their status; at least 5s")
 	c.Flags().StringVar(&o.RelayImage, "relay-image", "", "the relays' image (default: the manager's own image)")
-	c.Flags().StringSliceVar(&o.RelayPullSecrets, "relay-image-pull-secrets", nil, "image pull Secrets for all relays; each namespace with a fleet needs these Secrets")
+	c.Flags().StringSliceVar(&o.RelayPullSecrets, "relay-image-pull-secrets", nil, "image pull Secrets for all relays; they must exist in every namespace with a fleet")
 	c.Flags().BoolVar(&o.LeaderElection, "leader-elect", false, "elect a leader, so that only one of several managers is active")
 	c.Flags().StringSliceVar(&o.Namespaces, "namespaces", nil, "the namespaces to serve (default: all)")
-	c.Flags().IntVar(&o.Limits.Fleets, "max-relays-per-namespace", 0, "how many OutboxRelays of one namespace get relays, the oldest first; 0 means no limit")
+	c.Flags().IntVar(&o.Limits.Fleets, "max-relays-per-namespace", 0, "the maximum number of fleets to run per namespace, oldest first; 0 means no limit")
 	c.Flags().Int32Var(&o.Limits.Replicas, "max-replicas", 0, "the maximum number of relays in any fleet; 0 means no limit")
-	c.Flags().BoolVar(&o.Limits.ForbidCloudRoles, "forbid-cloud-roles", false, "refuse spec.serviceAccount, identity.azure and identity.google, so that a fleet cannot ask for a cloud role")
-	c.Flags().IntVar(&o.Upgrades, "max-upgrades", 5, "how many fleets get new relays at once after an upgrade of the operator; at least 1")
+	c.Flags().BoolVar(&o.Limits.ForbidCloudRoles, "forbid-cloud-roles", false, "refuse spec.serviceAccount, identity.azure and identity.google, so that fleets cannot use cloud roles")
+	c.Flags().IntVar(&o.Upgrades, "max-upgrades", 5, "how many fleets to update at once after an operator upgrade; at least 1")
 	c.Flags().IntVar(&o.Workers, "workers", 8, "how many resources are reconciled at once")
 	c.Flags().StringVar(&o.ProbeAddress, "health-probe-bind-address", ":8081", "the address for the health probes; 0 turns them off")
 	c.Flags().StringVar(&o.MetricsAddress, "metrics-bind-address", "0", "the address for metrics, served over TLS to clients that the API server authorizes; 0 turns them off")
 	c.Flags().StringVar(&o.MetricsCertificate, "metrics-cert-dir", "", "a folder with tls.crt and tls.key for the metrics (default: a self-signed certificate)")
 	c.Flags().StringVar(&f.kubeconfig, "kubeconfig", "", "a kubeconfig file for the cluster to serve (default: the cluster that the manager runs in)")
-	c.Flags().BoolVar(&f.verbose, "verbose", false, "log debug lines too")
+	c.Flags().BoolVar(&f.verbose, "verbose", false, "enable debug logging")
 	return c
 }
 

@@ -43,13 +43,13 @@ schema apply" or "relayfleet relay --create".`,
 	c.Flags().StringVar(&f.config, "config", "", "the relays' settings file (required)")
 	c.Flags().BoolVar(&f.createTable, "create-table", false, "run schema apply, with grants to the relays' role")
 	c.Flags().StringVar(&f.ownerURIFile, "owner-uri-file", "", "a file with the connection URI of the table's owner (default: the relays' login)")
-	c.Flags().StringVar(&f.changes.Payload, "payload", "", "the payload's type in a new table, as in schema apply")
+	c.Flags().StringVar(&f.changes.Payload, "payload", "", "the payload type of a new table, as in schema apply")
 	c.Flags().StringVar(&f.changes.ExistingRows, "existing-rows", "", "publish or skip the rows of an existing table, as in schema apply")
 	c.Flags().BoolVar(&f.createTopic, "create-topic", false, "create the topic")
 	c.Flags().Int32Var(&f.topic.Partitions, "partitions", 0, "the number of partitions of a new topic (default: the broker's)")
 	c.Flags().Int16Var(&f.topic.ReplicationFactor, "replication-factor", 0, "the replication factor of a new topic (default: the broker's)")
 	c.Flags().DurationVar(&f.wait, "wait", 20*time.Second, "how long to wait for a database or broker that is starting")
-	c.Flags().StringVar(&f.result, "result", "", "a file for what was created and for the cause of a failure, as JSON (default: none)")
+	c.Flags().StringVar(&f.result, "result", "", "a file to write the result to, as JSON (default: none)")
 	_ = c.MarkFlagRequired("config") // Fails only for an unknown flag.
 	return c
 }

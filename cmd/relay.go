@@ -39,10 +39,10 @@ func newRelay() *cobra.Command {
 		Short: "Runs one relay, which publishes the rows of an outbox table to Kafka",
 		Long: `Runs one relay, which publishes the rows of an outbox table to Kafka.
 
-The relay runs until you stop it, with or without Kubernetes. To share the work, start more relays
-with the same settings.
+It runs until you stop it, with or without Kubernetes. To share the work, start more relays with the
+same settings.
 
-A flag wins over its variable, and both win over the settings file.`,
+Flags override environment variables, and both override the settings file.`,
 		Example: `  # Create the table and the topic if they are missing, and keep publishing
   relayfleet relay --database-url "$DATABASE_URL" --brokers localhost:9092 --topic orders --create
 
@@ -52,12 +52,12 @@ A flag wins over its variable, and both win over the settings file.`,
 		RunE: func(c *cobra.Command, _ []string) error { return runRelay(c.Context(), &f) },
 	}
 	c.Flags().BoolVar(&f.create, "create", false, "create the table and the topic first, if they are missing")
-	c.Flags().BoolVar(&f.drain, "drain", false, "publish the events that wait at the start, and exit; the status is 1 if events are FAILED or refused")
+	c.Flags().BoolVar(&f.drain, "drain", false, "publish the events that are already waiting, then exit; the status is 1 if events are FAILED or refused")
 	c.Flags().StringVar(&f.listen, "listen", defaultListen, "the address for the status report and the health probes; empty turns them off")
 	c.Flags().StringVar(&f.metrics, "metrics-listen", ":9090", "the address for Prometheus metrics; empty turns them off")
 	c.Flags().StringVar(&f.pprof, "pprof-listen", "", "the address for Go's profiles; a bare port listens on loopback (default: off)")
 	c.Flags().DurationVar(&f.grace, "grace", 20*time.Second, "how long the relay may take to finish sending after SIGTERM")
-	c.Flags().BoolVar(&f.verbose, "verbose", false, "log debug lines too")
+	c.Flags().BoolVar(&f.verbose, "verbose", false, "enable debug logging")
 	f.source.add(c)
 	f.source.addVariables("create", "drain", "listen", "metrics-listen", "pprof-listen", "grace", "verbose")
 	return c
@@ -143,7 +143,7 @@ func logStart(log *slog.Logger, s settings.Settings) pipeline.Observer {
 		switch n := notice.(type) {
 		case pipeline.BreakerTripped:
 			if s.Fleet.UID == "" && (n.Cause.Code == problem.TableMissing || n.Cause.Code == problem.TopicMissing) {
-				log.Info("add --create to create a missing table or topic; the login needs the right to do so")
+				log.Info("add --create to create a missing table or topic; the login needs permission to do so")
 			}
 		case pipeline.Claimed:
 			ready.Do(func() { log.Info("relay ready", "table", s.Table.Schema+"."+s.Table.Name, "topic", s.Topic) })

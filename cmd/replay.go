@@ -40,7 +40,7 @@ replay is done.`,
 	c.Flags().StringVar(&f.config, "config", "", "the settings file (required)")
 	c.Flags().StringVar(&f.listen, "listen", ":8080", "the address for the progress report; empty turns it off")
 	c.Flags().StringVar(&f.result, "result", "", "a file for the result, as JSON (default: none)")
-	c.Flags().BoolVar(&f.verbose, "verbose", false, "log debug lines too")
+	c.Flags().BoolVar(&f.verbose, "verbose", false, "enable debug logging")
 	_ = c.MarkFlagRequired("config") // Fails only for an unknown flag.
 	return c
 }

@@ -42,8 +42,8 @@ func newSchemaCheck() *cobra.Command {
 		Short: "Checks an outbox table, and prints each problem with its fix",
 		Long: `Checks an outbox table, and prints each problem with its fix.
 
-The command logs in as a relay does, and tries the relay's statements in a transaction that is
-rolled back. The exit status is 1 if a problem would keep relays from working.`,
+It logs in as a relay does, and tries the relay's statements in a transaction that it rolls back.
+The exit status is 1 if a problem would keep relays from working.`,
 		Example: `  relayfleet schema check --config relay.yaml`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -83,15 +83,15 @@ func newSchemaApply() *cobra.Command {
 		Short: "Creates an outbox table, or adds what an existing table lacks",
 		Long: `Creates an outbox table, or adds what an existing table lacks.
 
-The command creates the table, columns, constraints, indexes, autovacuum settings and the trigger
-that wakes relays. With --role, the command also makes the grants. Log in as the table's owner.
+Run this as the table's owner. It creates the table, columns, constraints, indexes, autovacuum
+settings and the trigger that wakes relays. With --role, it also grants the privileges they need.
 
-The command checks everything first, and changes nothing if relays could not use the table. Each
-statement is printed before it runs. If the command is interrupted, run it again to resume.
+It checks everything first, and changes nothing if relays could not use the table. Each statement is
+printed before it runs. If the command is interrupted, run it again to resume.
 
-Your application can keep writing: indexes are built CONCURRENTLY, and the table is never rewritten.
-The command drops only invalid indexes. It changes rows only to fill a new ordering column in
-batches, and for --existing-rows skip.`,
+Your application can keep writing, because indexes are built CONCURRENTLY and the table is never
+rewritten. Nothing is dropped except invalid indexes. Rows are changed only to fill a new ordering
+column in batches, and for --existing-rows skip.`,
 		Example: `  # Print the statements. Then remove --dry-run to run them.
   relayfleet schema apply --config relay.yaml --uri-file owner-uri --role relay --dry-run`,
 		Args: cobra.NoArgs,
@@ -116,7 +116,7 @@ batches, and for --existing-rows skip.`,
 			case err != nil:
 				return err
 			case !missing && left.Refusal() != nil:
-				return errors.Join(writeReport(c.ErrOrStderr(), "text", left), fmt.Errorf("nothing was changed, because the table cannot serve: %w", left.Refusal()))
+				return errors.Join(writeReport(c.ErrOrStderr(), "text", left), fmt.Errorf("nothing was changed, because relays cannot use the table: %w", left.Refusal()))
 			case !changes.DryRun:
 				// The table is made, so a record that refuses the fleet is shown, and fails no migration.
 				shown, _ := checker.WithDestination(c.Context(), left, s)
@@ -139,7 +139,7 @@ batches, and for --existing-rows skip.`,
 
 func verdict(r schema.Report) error {
 	if err := cmp.Or(r.Refusal(), schema.Blocks(r.Findings)); err != nil {
-		return fmt.Errorf("the table cannot serve: %w", err)
+		return fmt.Errorf("relays cannot use the table: %w", err)
 	}
 	return nil
 }

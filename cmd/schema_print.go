@@ -36,11 +36,11 @@ func newSchemaPrint() *cobra.Command {
 		Short: "Prints the SQL that creates an outbox table, with indexes and grants",
 		Long: `Prints the SQL that creates an outbox table, with indexes and grants.
 
-The command needs no database, so you can use it to write a migration.
-The SQL does not create the role that gets the grants, so create that role first.
+It needs no database, so you can use it to write a migration. Create the role that gets the grants
+before you run the SQL.
 
-With --config, the command prints what "relayfleet relay --create" would create for that settings
-file. The payload is then json, --own-schema is on, and grants are printed only with --role.`,
+With --config, it prints what "relayfleet relay --create" would create for that settings file. The
+payload is then json, --own-schema is on, and grants are printed only with --role.`,
 		Example: `  relayfleet schema print --preset Queue --table public.outbox --role relay --payload json`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

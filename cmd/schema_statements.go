@@ -19,9 +19,8 @@ func newSchemaStatements() *cobra.Command {
 		Short: "Prints every SQL statement that relays run on a table",
 		Long: `Prints every SQL statement that relays run on a table.
 
-The command logs in as a relay does, and reads only the table's definition. A comment above each
-statement lists the indexes that the statement uses, under the names that "relayfleet schema print"
-gives them.`,
+It logs in as a relay does, and reads only the table's definition. A comment above each statement
+lists the indexes it uses, named as in "relayfleet schema print".`,
 		Example: `  relayfleet schema statements --config relay.yaml`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -27,11 +27,11 @@ func newSchemaSuggest() *cobra.Command {
 		Short: "Reads an existing outbox table, and prints settings for it",
 		Long: `Reads an existing outbox table, and prints settings for it.
 
-The command reads the table's definition and at most 1,600 rows, and changes nothing. The output
-gives the reason for each guess, and ends with the SQL that "relayfleet schema apply" would run.
+It reads the table's definition and at most 1,600 rows, and changes nothing. The output explains
+each guess, and ends with the SQL that "relayfleet schema apply" would run.
 
-A value that cannot be guessed is left empty, and is named on standard error. The exit status is 1
-if relays cannot use the table with any mapping.`,
+Values that cannot be guessed are left empty and listed on standard error. The exit status is 1 if
+no mapping would let relays use the table.`,
 		Example: `  relayfleet schema suggest --database-url "$DATABASE_URL" --table public.outbox_events`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {

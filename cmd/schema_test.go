@@ -137,7 +137,7 @@ retention: {policy: Delete}
 `, uri("relay"), server.CAFile()), 0o600))
 
 	text, err := run(t, "schema", "check", "--config", config)
-	require.ErrorContains(t, err, `the table cannot serve: there is no table "public"."outbox"`)
+	require.ErrorContains(t, err, `relays cannot use the table: there is no table "public"."outbox"`)
 	require.Contains(t, text, "blocking TableMissing")
 	_, err = run(t, "schema", "statements", "--config", config)
 	require.ErrorContains(t, err, `"public"."outbox"`)

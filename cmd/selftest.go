@@ -42,12 +42,13 @@ func newSelftest() *cobra.Command {
 		Short: "Tests exactly-once delivery on your own database and brokers",
 		Long: `Tests exactly-once delivery on your own database and brokers.
 
-The command writes events to a scratch outbox in a new schema, and publishes them to the scratch
-topic. It kills relays between the broker's answer and the settle, and reads the topic back. That
-takes about a minute. The command removes its schema, and never opens the fleet's table.
+The test writes events to a scratch outbox in a new schema and publishes them to the scratch topic.
+It kills relays after the broker has acknowledged a batch but before they record that, and then
+reads the topic back. A run takes about a minute, removes its schema afterwards, and never touches
+the fleet's table.
 
-The exit status is 0 if the test has passed, 2 if it has failed, 3 if it proves nothing, and 1 after
-an error.`,
+The exit status is 0 if the test passed, 2 if it failed, 3 if it was inconclusive, and 1 after an
+error.`,
 		Example: `  relayfleet selftest --config relay.yaml --owner-uri-file owner-uri --scratch-topic relayfleet-selftest`,
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c) },
@@ -55,7 +56,7 @@ an error.`,
 	f.source.add(c)
 	c.Flags().StringVar(&f.options.Topic, "scratch-topic", "", "an existing, empty topic for the events of the test (required)")
 	c.Flags().StringVar(&f.options.OwnerURIFile, "owner-uri-file", "", "a file with the connection URI of a role that may create a schema (default: the relays' login)")
-	c.Flags().IntVar(&f.options.Kills, "kills", 15, "how many relays are killed; each takes about three seconds")
+	c.Flags().IntVar(&f.options.Kills, "kills", 15, "the number of relays to kill; each takes about three seconds")
 	c.Flags().StringVarP(&f.output, "output", "o", "text", "the output format: text or json")
 	c.Flags().BoolVar(&f.isChild, "child", false, "run one relay of a test")
 	c.Flag("child").Hidden = true

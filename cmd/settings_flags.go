@@ -46,7 +46,7 @@ func (f *settingsFlags) add(c *cobra.Command) {
 	if f.hasOwnTopic {
 		unneeded = "; not required"
 	}
-	c.Flags().StringVar(&f.topic, "topic", "", "the topic for rows that do not name a topic"+unneeded)
+	c.Flags().StringVar(&f.topic, "topic", "", "the topic for rows that do not specify one"+unneeded)
 	c.Flags().StringVar(&f.delivery, "delivery", "", "AtLeastOnce, or ExactlyOnce, which needs the table relayfleet_journal; without a settings file, AtLeastOnce")
 	f.addVariables("config", "database-url", "table", "brokers", "topic", "delivery")
 }

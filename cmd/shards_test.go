@@ -38,7 +38,7 @@ func TestCommandsOnQueueTable(t *testing.T) {
 		return text
 	}
 	_, err = run(t, "schema", "check", "--config", config)
-	require.ErrorContains(t, err, "the table cannot serve", "it is a Relayfleet table")
+	require.ErrorContains(t, err, "relays cannot use the table", "it is a Relayfleet table")
 	for _, command := range []string{"replay", "discard"} {
 		_, err = run(t, "failed", command, "--config", config, "--until", "2026-12-01T10:00:00Z", "--reason", "x", "--requested-by", "me", "--execute")
 		require.ErrorContains(t, err, "has the columns of preset Relayfleet")

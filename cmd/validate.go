@@ -18,14 +18,14 @@ func newValidate() *cobra.Command {
 	f := settingsFlags{publishes: true}
 	c := &cobra.Command{
 		Use:   "validate FILE",
-		Short: "Checks a settings file or OutboxRelay manifests, and names every problem",
-		Long: `Checks a settings file or OutboxRelay manifests, and names every problem.
+		Short: "Checks a settings file or OutboxRelay manifests, and lists every problem",
+		Long: `Checks a settings file or OutboxRelay manifests, and lists every problem.
 
-The command needs no cluster, database or broker. With - as FILE, the command reads standard input.
+It needs no cluster, database or broker. Use - as FILE to read standard input.
 
-In a file of manifests, each OutboxRelay and OutboxReplay is checked against the CRDs of this
-version and the rules of its relays, and other kinds are skipped. For a settings file, the flags add
-values as they do for a relay.`,
+In manifests, each OutboxRelay and OutboxReplay is checked against this version's CRDs and the
+relays' own rules, and other kinds are skipped. With a settings file, flags add values just as they
+do for a relay.`,
 		Example: `  relayfleet validate orders.yaml`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -4,14 +4,14 @@ package v1alpha1
 //
 // +kubebuilder:validation:XValidation:rule="has(self.column) != has(self.template)",message="write exactly one of column and template"
 type TopicFrom struct {
-	// column contains the topic. Rows with NULL go to spec.topic. Set either column or
+	// column is the column with the topic. Rows with NULL go to spec.topic. Set this or
 	// template.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	Column Name `json:"column,omitempty"`
 
-	// template is a topic name in which each {column} is replaced by the row's value.
-	// Without a column, all rows go to that topic. Set either column or template.
+	// template is a topic name in which each {column} is replaced by the row's value. A template
+	// without placeholders sends all rows to one topic. Set this or column.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=249
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._-]*([{][^{}]{1,63}[}][a-zA-Z0-9._-]*)*$') && self != '.' && self != '..'",message="write a valid topic, with every column in braces, such as outbox.event.{aggregatetype}"
@@ -38,16 +38,16 @@ const (
 
 // Ordering configures the order of publication.
 type Ordering struct {
-	// mode is None (any order) or Key (an event is never published before an earlier event
-	// of its key). Key requires a key column. Default: Key with claims by shard and a key
+	// mode is None (any order) or Key (an event is never published before an earlier one with
+	// the same key). Key requires a key column. Default: Key with claims by shard and a key
 	// column, otherwise None.
 	// +kubebuilder:validation:Enum=None;Key
 	// +optional
 	Mode string `json:"mode,omitempty"`
 
-	// onFailed decides whether a FAILED event blocks later events of its key. Halt blocks
-	// them. Skip publishes them once FAILED is recorded. A table without a FAILED status
-	// retries the event and always blocks them. Requires mode Key. Default: Halt.
+	// onFailed decides what a FAILED event does to later events with the same key. Halt blocks
+	// them, and Skip publishes them once the failure is recorded. In a table without a FAILED
+	// status, the event is retried and always blocks them. Requires mode Key. Default: Halt.
 	// +kubebuilder:validation:Enum=Halt;Skip
 	// +optional
 	OnFailed string `json:"onFailed,omitempty"`
@@ -57,8 +57,8 @@ type Ordering struct {
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.oldestPercent) || (has(self.enabled) && self.enabled)",message="oldestPercent is only for enabled: true"
 type Priority struct {
-	// enabled turns priorities on. Requires mapping.columns.priority, which the presets
-	// Lab, Token and Debezium do not map. Only for claims in rows. Default: false.
+	// enabled turns priorities on, for claims in rows only. Requires mapping.columns.priority,
+	// which the Lab, Token and Debezium presets do not map. Default: false.
 	// +optional
 	Enabled bool `json:"enabled,omitempty"`
 
@@ -72,25 +72,24 @@ type Priority struct {
 
 // Retention configures the deletion of published rows.
 type Retention struct {
-	// policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs
-	// the DELETE grant and an index. FAILED rows are never deleted. With claims by shard,
-	// a row that is kept is marked in sentAt. Default: Delete with claims by shard,
-	// otherwise Keep.
+	// policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs the
+	// DELETE privilege and an index. FAILED rows are never deleted. With claims by shard, kept
+	// rows are marked in the sentAt column. Default: Delete; Keep with claims in rows.
 	// +kubebuilder:validation:Enum=Keep;Delete
 	// +optional
 	Policy string `json:"policy,omitempty"`
 
-	// sentSeconds is how long a row is kept after publication. Requires policy Delete.
-	// Default: deleted at once with claims by shard, otherwise 604800.
+	// sentSeconds is how long a row is kept after it is published. Requires policy Delete.
+	// Default: deleted at once; 604800 with claims in rows.
 	// +kubebuilder:validation:Minimum=60
 	// +kubebuilder:validation:Maximum=31536000
 	// +optional
 	SentSeconds int32 `json:"sentSeconds,omitempty"`
 
-	// statuses lists the status values whose rows may be deleted. The ready, inProgress
-	// and failed values are not allowed. Requires policy Delete and claims in rows. With
-	// preset StatusCodes, Delete needs this list, because SENT rows are not consumed yet.
-	// Default: the SENT status.
+	// statuses lists the status values whose rows may be deleted, which cannot include ready,
+	// inProgress or failed. Requires policy Delete and claims in rows. With the StatusCodes
+	// preset, Delete needs this list, because SENT rows have not been consumed yet. Default: the
+	// SENT status.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=5
 	// +kubebuilder:validation:items:MinLength=1
@@ -115,9 +114,9 @@ const (
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.mode) && self.mode == 'Notify') == has(self.channel)",message="mode Notify and channel belong together: write both, or neither"
 type WakeUp struct {
-	// mode is Auto, Poll or Notify. Auto uses the trigger relayfleet_wake, and polls without
-	// it or with database.pooling Transaction. Poll only polls. Notify listens to your own
-	// trigger, and cannot be combined with database.pooling Transaction. Default: Auto.
+	// mode is Auto, Poll or Notify. Auto uses the relayfleet_wake trigger, and falls back to
+	// polling without it or with database.pooling Transaction. Notify listens to a trigger of
+	// your own, and cannot be combined with database.pooling Transaction. Default: Auto.
 	// +kubebuilder:validation:Enum=Auto;Poll;Notify
 	// +optional
 	Mode string `json:"mode,omitempty"`

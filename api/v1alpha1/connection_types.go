@@ -29,14 +29,14 @@ type ClientCertificateReference struct {
 	// +required
 	Name string `json:"name,omitempty"`
 
-	// certificateKey is the Secret key of the PEM certificate. Default: tls.crt.
+	// certificateKey is the key that holds the PEM certificate. Default: tls.crt.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..') && self != '.'",message="write a key of the Secret's data: letters, digits, '-', '_' and '.', not starting with two dots"
 	// +optional
 	CertificateKey string `json:"certificateKey,omitempty"`
 
-	// privateKeyKey is the Secret key of the PEM private key. Default: tls.key.
+	// privateKeyKey is the key that holds the PEM private key. Default: tls.key.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..') && self != '.'",message="write a key of the Secret's data: letters, digits, '-', '_' and '.', not starting with two dots"
@@ -85,13 +85,12 @@ type KafkaAuthentication struct {
 	// +optional
 	Username string `json:"username,omitempty"`
 
-	// usernameFrom selects the SASL user name, as an alternative to username. Reloaded
-	// without a restart.
+	// usernameFrom selects the SASL user name, as an alternative to username.
 	// +optional
 	UsernameFrom *SecretSource `json:"usernameFrom,omitempty"`
 
 	// passwordFrom selects the password. Required with PLAIN and SCRAM, not allowed with
-	// OAUTHBEARER. Reloaded without a restart.
+	// OAUTHBEARER.
 	// +optional
 	PasswordFrom *SecretSource `json:"passwordFrom,omitempty"`
 
@@ -100,19 +99,19 @@ type KafkaAuthentication struct {
 	// +optional
 	OAuth *OAuth `json:"oauth,omitempty"`
 
-	// tokenFrom selects a bearer token that another program renews. Only for OAUTHBEARER,
-	// as an alternative to oauth. Reloaded without a restart.
+	// tokenFrom selects a bearer token that another program renews. Only for OAUTHBEARER, as an
+	// alternative to oauth.
 	// +optional
 	TokenFrom *SecretSource `json:"tokenFrom,omitempty"`
 
-	// identity logs in without a stored secret, to Amazon MSK or Google's Managed Kafka. Only for OAUTHBEARER, as an
-	// alternative to oauth.
+	// identity logs in to Amazon MSK or Google's Managed Kafka with the pod's identity. Only for
+	// OAUTHBEARER, as an alternative to oauth.
 	// +optional
 	Identity *Identity `json:"identity,omitempty"`
 
-	// extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's
-	// logicalCluster and identityPoolId. Names consist of letters, values of at most 500
-	// printable ASCII characters.
+	// extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's logicalCluster
+	// and identityPoolId. Names can contain only letters, and values up to 500 printable ASCII
+	// characters.
 	// +kubebuilder:validation:MaxProperties=10
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')",message="write extension names in letters only, such as logicalCluster; auth is reserved"
 	// +optional
@@ -140,7 +139,7 @@ type OAuth struct {
 	// +required
 	ClientID string `json:"clientID,omitempty"`
 
-	// clientSecretFrom selects the OAuth client secret. Reloaded without a restart.
+	// clientSecretFrom selects the OAuth client secret.
 	// +required
 	ClientSecretFrom SecretSource `json:"clientSecretFrom,omitzero"`
 

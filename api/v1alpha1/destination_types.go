@@ -3,25 +3,24 @@ package v1alpha1
 // Destination protects a table against a fleet that would publish its rows to another
 // Kafka cluster or topic.
 type Destination struct {
-	// protect records this resource, its Kafka cluster, topic and topicFrom in the table
-	// relayfleet_destination. A fleet with another destination then cannot take the table,
-	// also while this one is suspended. Once the fleet has published, provision creates no
-	// table or topic of a new name. Every fleet obeys a record, also without this field.
-	// Default: true; false in v1alpha1.
+	// protect records this resource and its Kafka cluster, topic and topicFrom in the
+	// relayfleet_destination table. A fleet with a different destination then cannot take over
+	// the outbox, even while this one is suspended. Once the fleet has published, provision
+	// refuses to create a table or topic with a new name. Fleets respect an existing record
+	// whatever this field says. Default: true.
 	// +optional
 	Protect *bool `json:"protect,omitempty"`
 
-	// replaces names what this fleet replaces on purpose: the destination that another
-	// fleet has recorded, or its own previous table or topic. The condition of a fleet that
-	// is refused says what to write. Default: nothing.
+	// replaces confirms an intended change by naming what this fleet replaces: the destination
+	// recorded by another fleet, or its own previous table or topic. If a fleet is refused, its
+	// condition tells you what to set here. Default: nothing.
 	// +optional
 	Replaces *Replaced `json:"replaces,omitempty"`
 }
 
 // Replaced names a recorded destination, or a fleet's previous table.
 type Replaced struct {
-	// clusterID is the recorded id of the Kafka cluster. Default: that of this fleet's
-	// cluster.
+	// clusterID is the recorded id of the Kafka cluster. Default: this fleet's cluster.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:Pattern=`^[ -~]*$`
@@ -35,12 +34,12 @@ type Replaced struct {
 	// +optional
 	Topic string `json:"topic,omitempty"`
 
-	// topicFrom is the recorded source of a row's own topic. Default: this fleet's own.
+	// topicFrom is the recorded topicFrom. Default: this fleet's own.
 	// +optional
 	TopicFrom *TopicFrom `json:"topicFrom,omitempty"`
 
-	// table is the fleet's previous table, as "schema.table". It lets provision create a
-	// table of a new name.
+	// table is the fleet's previous table, as "schema.table". It allows provision to create a
+	// table with a new name.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=127
 	// +optional

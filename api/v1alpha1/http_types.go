@@ -14,8 +14,7 @@ type HTTPTLS struct {
 	// +optional
 	CAFrom *CertificateSource `json:"caFrom,omitempty"`
 
-	// clientCertificateFrom selects the client certificate for mutual TLS. Reloaded without
-	// a restart.
+	// clientCertificateFrom selects the client certificate for mutual TLS.
 	// +optional
 	ClientCertificateFrom *ClientCertificateSource `json:"clientCertificateFrom,omitempty"`
 }
@@ -24,23 +23,21 @@ type HTTPTLS struct {
 //
 // +kubebuilder:validation:XValidation:rule="has(self.tokenFrom) ? !(has(self.username) || has(self.usernameFrom) || has(self.passwordFrom)) : has(self.passwordFrom) && has(self.username) != has(self.usernameFrom)",message="write either tokenFrom, or passwordFrom with one of username and usernameFrom"
 type HTTPAuthentication struct {
-	// username is the user name of a basic login, such as an API key.
+	// username is the user name for basic authentication, such as an API key.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +optional
 	Username string `json:"username,omitempty"`
 
-	// usernameFrom selects the user name, as an alternative to username. Reloaded without
-	// a restart.
+	// usernameFrom selects the user name, as an alternative to username.
 	// +optional
 	UsernameFrom *SecretSource `json:"usernameFrom,omitempty"`
 
-	// passwordFrom selects the password of a basic login. Reloaded without a restart.
+	// passwordFrom selects the password for basic authentication.
 	// +optional
 	PasswordFrom *SecretSource `json:"passwordFrom,omitempty"`
 
-	// tokenFrom selects a bearer token, as an alternative to a basic login. Reloaded
-	// without a restart.
+	// tokenFrom selects a bearer token, instead of basic authentication.
 	// +optional
 	TokenFrom *SecretSource `json:"tokenFrom,omitempty"`
 }
@@ -49,15 +46,15 @@ type HTTPAuthentication struct {
 //
 // +kubebuilder:validation:XValidation:rule="has(self.value) != has(self.valueFrom)",message="write exactly one of value and valueFrom"
 type HTTPHeader struct {
-	// name is the header's name. It is none of Accept, Connection, Content-*, Host and
-	// Transfer-Encoding, which relays set.
+	// name is the header name. Accept, Connection, Content-*, Host and Transfer-Encoding are
+	// reserved.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=100
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[-A-Za-z0-9_.]+$') && !self.matches('^(?i:accept|connection|content-.*|host|transfer-encoding)$')",message="write a name of letters, digits, '-', '_' and '.', and none of Accept, Connection, Content-*, Host and Transfer-Encoding"
 	// +required
 	Name string `json:"name,omitempty"`
 
-	// value is printable ASCII that is no secret.
+	// value is the header value, in printable ASCII. Use valueFrom for secrets.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1000
 	// +kubebuilder:validation:Pattern=`^[ -~]+$`
@@ -65,7 +62,7 @@ type HTTPHeader struct {
 	Value string `json:"value,omitempty"`
 
 	// valueFrom selects the value, as an alternative to value. Requires https, except on
-	// loopback. Reloaded without a restart.
+	// loopback.
 	// +optional
 	ValueFrom *SecretSource `json:"valueFrom,omitempty"`
 }

@@ -6,23 +6,23 @@ package v1alpha1
 // +kubebuilder:validation:XValidation:rule="[has(self.aws), has(self.azure), has(self.google)].exists_one(isSet, isSet)",message="write a provider: aws, azure or google, and only one"
 // +kubebuilder:validation:XValidation:rule="!has(self.aws) || !has(self.caFrom)",message="aws takes no caFrom"
 type Identity struct {
-	// aws signs each login with the IAM role that IRSA or EKS Pod Identity gives to the
-	// pod. Relays never use the node's role.
+	// aws signs each login with the IAM role that the pod gets from IRSA or EKS Pod Identity.
+	// The node's role is never used.
 	// +optional
 	AWS *AWSIdentity `json:"aws,omitempty"`
 
-	// azure logs in to Azure Database for PostgreSQL with a token of Microsoft Entra. Only
-	// for the database, with tls.mode VerifyFull.
+	// azure logs in to Azure Database for PostgreSQL with a Microsoft Entra token. Only for the
+	// database, with tls.mode VerifyFull.
 	// +optional
 	Azure *AzureIdentity `json:"azure,omitempty"`
 
-	// google logs in to Cloud SQL or Managed Service for Apache Kafka with a token of a Google
-	// service account. It needs tls.mode VerifyFull, or for the database VerifyCA with tls.caFrom.
+	// google logs in to Cloud SQL or Managed Service for Apache Kafka as a Google service
+	// account. Requires tls.mode VerifyFull or, for the database, VerifyCA with tls.caFrom.
 	// +optional
 	Google *GoogleIdentity `json:"google,omitempty"`
 
-	// caFrom selects the trusted CA certificates for the endpoints of azure or google. Default:
-	// the image's CA bundle.
+	// caFrom selects the trusted CA certificates for the Azure or Google endpoints. Default: the
+	// image's CA bundle.
 	// +optional
 	CAFrom *CertificateSource `json:"caFrom,omitempty"`
 }
@@ -60,7 +60,7 @@ type CloudEndpoint string
 // GoogleIdentity is a Google service account that the fleet's service account, NAME-relay,
 // may impersonate.
 type GoogleIdentity struct {
-	// serviceAccount is the address of the Google service account.
+	// serviceAccount is the email address of the Google service account.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=254
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9-]+@[a-z0-9.-]+[.]gserviceaccount[.]com$')",message="write the address of a service account, such as relay@shop.iam.gserviceaccount.com"
@@ -110,7 +110,7 @@ type ServiceAccount struct {
 
 // AWSRole is an IAM role that trusts the fleet's service account.
 type AWSRole struct {
-	// roleARN names the role, such as arn:aws:iam::111122223333:role/orders-relay.
+	// roleARN is the role's ARN, such as arn:aws:iam::111122223333:role/orders-relay.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=2048
 	// +kubebuilder:validation:XValidation:rule="self.matches('^arn:aws[a-z-]*:iam::[0-9]{12}:role/[!-~]+$')",message="write the ARN of a role, such as arn:aws:iam::111122223333:role/orders-relay"

@@ -20,26 +20,24 @@ const (
 
 // Mapping describes the table's columns and status values.
 type Mapping struct {
-	// preset is the table layout that the other mapping fields override. Queue has no
-	// status column and uses claims by shard: each key belongs to one relay. The
-	// other presets use claims in rows, unless columns.status is empty. Default:
-	// Queue; Relayfleet in v1alpha1.
+	// preset is the table layout that the other mapping fields override. Queue has no status
+	// column and uses claims by shard, where each key belongs to one relay. The other presets
+	// use claims in rows unless columns.status is empty. Default: Queue.
 	// +optional
 	Preset Preset `json:"preset,omitempty"`
 
-	// columns overrides the preset's column names. Names are case-sensitive, and an empty
-	// name means that the table lacks the column. Relays write status, generation,
-	// claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError.
-	// These must differ from each other and from id, eventID, sequence, partitionKey, key,
-	// payload and createdAt. Claims by shard need attempts, nextAttemptAt, createdAt,
-	// sentAt, failedAt and lastError, named as in preset Queue unless they are set. A
-	// timestamp without a time zone is taken as UTC.
-	// Default: from the preset, for each column.
+	// columns overrides the preset's column names. Names are case-sensitive, and an empty one
+	// means that the table has no such column. Relays write to status, generation, claimToken,
+	// attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError, so these must differ
+	// from each other and from id, eventID, sequence, partitionKey, key, payload and createdAt.
+	// Claims by shard need attempts, nextAttemptAt, createdAt, sentAt, failedAt and lastError,
+	// which default to their names in the Queue preset. A timestamp without a time zone is read
+	// as UTC. Default: from the preset.
 	// +optional
 	Columns Columns `json:"columns,omitzero"`
 
 	// statuses overrides the preset's status values, written as text. The four values must
-	// differ. Only for claims in rows. Default: from the preset, for each status.
+	// differ. Only for claims in rows. Default: from the preset.
 	// +optional
 	Statuses Statuses `json:"statuses,omitzero"`
 
@@ -50,22 +48,22 @@ type Mapping struct {
 	// +optional
 	Headers []HeaderColumn `json:"headers,omitempty"`
 
-	// filter selects the rows that relays serve. They neither read nor change the others.
-	// Default: all rows.
+	// filter selects the rows to publish. Relays neither read nor change the others. Default:
+	// all rows.
 	// +optional
 	Filter *Filter `json:"filter,omitempty"`
 }
 
 // Filter selects rows by the value of one column.
 type Filter struct {
-	// column is compared with values: text, uuid, an integer, a boolean or an enum. Relays
-	// must not write it.
+	// column is the column to compare: text, uuid, an integer, a boolean or an enum. It cannot
+	// be one that relays write.
 	// +kubebuilder:validation:MinLength=1
 	// +required
 	Column Name `json:"column,omitempty"`
 
-	// values are the values of the selected rows, written as text. The relays' indexes
-	// contain them, so run relayfleet schema apply when they change.
+	// values are the values to match, written as text. They are part of the relays' indexes, so
+	// run relayfleet schema apply when you change them.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=50
 	// +kubebuilder:validation:items:MaxLength=512
@@ -97,7 +95,7 @@ type HeaderColumn struct {
 	// +optional
 	Column Name `json:"column,omitempty"`
 
-	// value is a header value that is the same for every record.
+	// value is a constant header value.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	// +optional
@@ -117,15 +115,14 @@ type Columns struct {
 	// +optional
 	EventID *Name `json:"eventID,omitempty"`
 
-	// sequence defines the order in ordering mode Key and with claims by shard: a bigint
-	// or integer that increases with every insert. The column must be NOT NULL. Its
-	// sequence must be ascending, have CACHE 1 and be shared by all partitions. Without
-	// this column, a numeric id is used.
+	// sequence defines the order in ordering mode Key and with claims by shard. It must be a NOT
+	// NULL bigint or integer that increases with every insert, from an ascending sequence with
+	// CACHE 1 that all partitions share. Without this column, a numeric id is used.
 	// +optional
 	Sequence *Name `json:"sequence,omitempty"`
 
-	// partitionKey is the column by which the table is partitioned, and so part of its
-	// unique keys: any sortable type except an enum.
+	// partitionKey is the column that the table is partitioned by, which is therefore part of
+	// its unique keys: any sortable type except an enum.
 	// +optional
 	PartitionKey *Name `json:"partitionKey,omitempty"`
 
@@ -156,7 +153,7 @@ type Columns struct {
 	Priority *Name `json:"priority,omitempty"`
 
 	// status is the row's state: text, an integer, a boolean or an enum. An empty name selects
-	// claims by shard with any preset. Preset Queue allows no other value.
+	// claims by shard with any preset, and is the only value that Queue allows.
 	// +optional
 	Status *Name `json:"status,omitempty"`
 
@@ -171,13 +168,13 @@ type Columns struct {
 	// +optional
 	ClaimToken *Name `json:"claimToken,omitempty"`
 
-	// attempts is incremented by each claim, or with claims by shard by each rejection:
-	// smallint, integer or bigint. Without this column, attempts are unlimited.
+	// attempts counts rejections, or claims if the table uses claims in rows: smallint, integer
+	// or bigint. Without this column, attempts are unlimited.
 	// +optional
 	Attempts *Name `json:"attempts,omitempty"`
 
-	// leaseUntil is when the claim expires: a timestamp. Only for claims in rows, which
-	// need it.
+	// leaseUntil is when the claim expires: a timestamp. Required with claims in rows, and not
+	// used otherwise.
 	// +optional
 	LeaseUntil *Name `json:"leaseUntil,omitempty"`
 

@@ -4,8 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // OutboxRelayStatus is the observed state of a fleet.
 type OutboxRelayStatus struct {
-	// conditions report the fleet's health. The troubleshooting guide lists every type and
-	// reason.
+	// conditions report the fleet's health. The manual's reference lists every type and reason.
 	// +listType=map
 	// +listMapKey=type
 	// +kubebuilder:validation:MaxItems=32
@@ -30,7 +29,8 @@ type OutboxRelayStatus struct {
 	// +optional
 	ReadyReplicas *int32 `json:"readyReplicas,omitempty"`
 
-	// spareReplicas is how many ready relays wait without shards, because one relay keeps up.
+	// spareReplicas is the number of ready relays that have no shards because one relay keeps up
+	// alone.
 	// +optional
 	SpareReplicas int32 `json:"spareReplicas,omitempty"`
 
@@ -44,8 +44,8 @@ type OutboxRelayStatus struct {
 	// +optional
 	Image string `json:"image,omitempty"`
 
-	// version is the version that the relays last reported. During an upgrade there are
-	// several, with commas between.
+	// version is the version that the relays last reported, or a comma-separated list during an
+	// upgrade.
 	// +kubebuilder:validation:MaxLength=200
 	// +optional
 	Version string `json:"version,omitempty"`
@@ -69,15 +69,14 @@ type OutboxRelayStatus struct {
 	// +optional
 	Topic *TopicStatus `json:"topic,omitempty"`
 
-	// backlog is the newest backlog sample of any relay. While condition BacklogKnown is
+	// backlog is the newest backlog sample from any relay. While the BacklogKnown condition is
 	// not True, it is the last known sample and its ages are lower bounds.
 	// +optional
 	Backlog *BacklogStatus `json:"backlog,omitempty"`
 
-	// eventsInDoubt is the number of events that delivery ExactlyOnce may have published
-	// twice since the table's journal was created. The relays log their IDs. The number is
-	// exact, and a change is written within a minute. Absent with AtLeastOnce, and until a
-	// relay reports it.
+	// eventsInDoubt is the exact number of events that may have been published twice despite
+	// ExactlyOnce, since the table's journal was created. It is updated within a minute, and the
+	// relays log the IDs. Absent with AtLeastOnce, and until a relay reports it.
 	// +optional
 	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
 
@@ -90,8 +89,8 @@ type OutboxRelayStatus struct {
 	// +optional
 	Lease *LeaseStatus `json:"lease,omitempty"`
 
-	// history has the main numbers of the status writes of the last hour, oldest first. Each
-	// holds until the next. Beyond 64 writes, the densest are thinned out.
+	// history has the main figures from the status updates of the last hour, oldest first. Each
+	// entry is valid until the next. Beyond 64 entries, those closest together are thinned out.
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	// +optional
@@ -100,14 +99,14 @@ type OutboxRelayStatus struct {
 
 // Summary has no number that is not current: backlog keeps the last known ones.
 type Summary struct {
-	// state is the worst of the conditions in a word: Stalled, NotReady, Outage, Unknown,
-	// Behind, Blocked, FailedEvents, Warning, Updating, Suspended or Publishing.
+	// state sums up the conditions in one word: Stalled, NotReady, Outage, Unknown, Behind,
+	// Blocked, FailedEvents, Warning, Updating, Suspended or Publishing.
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	State string `json:"state,omitempty"`
 
-	// reason is the cause of state: the reason of the condition that explains it best, such
-	// as DatabaseUnreachable, BrokerUnreachable or CatchingUp.
+	// reason is the condition reason that best explains the state, such as DatabaseUnreachable,
+	// BrokerUnreachable or CatchingUp.
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	Reason string `json:"reason,omitempty"`
@@ -131,8 +130,8 @@ type Summary struct {
 	// +optional
 	OldestUnsentSeconds *int64 `json:"oldestUnsentSeconds,omitempty"`
 
-	// drainSeconds is scaling.estimatedDrainSeconds. Present only while a backlog over its
-	// target drains as planned.
+	// drainSeconds is scaling.estimatedDrainSeconds. Present only while the backlog is over its
+	// target and draining as planned.
 	// +optional
 	DrainSeconds *int64 `json:"drainSeconds,omitempty"`
 }
@@ -208,9 +207,8 @@ type BacklogStatus struct {
 	// +optional
 	Failed *int64 `json:"failed,omitempty"`
 
-	// blocked is the number of rows that wait for an earlier event of their key, which is
-	// FAILED or awaits a retry, up to countLimit. They are not eligible. Absent unless the
-	// ordering mode is Key.
+	// blocked is the number of rows, up to countLimit, that wait behind a FAILED or retrying
+	// event with the same key. They are not eligible. Absent unless the ordering mode is Key.
 	// +optional
 	Blocked *int64 `json:"blocked,omitempty"`
 
@@ -222,9 +220,9 @@ type BacklogStatus struct {
 	// +optional
 	BlockedBy []string `json:"blockedBy,omitempty"`
 
-	// estimatedRows is eligible plus blocked, rounded. It comes from a sample of the
-	// table's pages, or from a count if those hold little of a backlog below 100000.
-	// Present only while their sum has reached countLimit.
+	// estimatedRows is a rounded estimate of eligible plus blocked rows, present only once their
+	// sum reaches countLimit. It comes from a sample of the table's pages, or from a count if
+	// the sample finds few rows and the backlog is below 100000.
 	// +optional
 	EstimatedRows *int64 `json:"estimatedRows,omitempty"`
 
@@ -293,13 +291,14 @@ type ScalingStatus struct {
 	// +optional
 	PerRelayPerMinute *int64 `json:"perRelayPerMinute,omitempty"`
 
-	// provenPerRelayPerMinute is the most events that one relay has managed with time to spare.
-	// A perRelayPerMinute below it stems from a slow time, and is forgotten after half an hour.
+	// provenPerRelayPerMinute is the highest throughput that one relay has reached with time to
+	// spare. A lower perRelayPerMinute is put down to a slow period, and discarded after half an
+	// hour.
 	// +optional
 	ProvenPerRelayPerMinute *int64 `json:"provenPerRelayPerMinute,omitempty"`
 
-	// baselinePerMinute is the fleet's throughput before the last scale-up or revert, in events.
-	// Absent once that change has been judged.
+	// baselinePerMinute is the fleet's throughput in events before the last scale-up or revert.
+	// Absent once that change has been evaluated.
 	// +optional
 	BaselinePerMinute *int64 `json:"baselinePerMinute,omitempty"`
 

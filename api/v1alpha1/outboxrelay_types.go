@@ -12,9 +12,9 @@ const (
 	LogDebug = "Debug"
 )
 
-// OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL outbox
-// table to Kafka. The name has at most 50 characters and no dot, because pods and
-// labels are named after it.
+// OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL outbox table to
+// Kafka. Its name can have at most 50 characters and no dot, because pods and labels are
+// named after it.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -52,34 +52,33 @@ type OutboxRelay struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// spec is the desired state. The operator never writes it, and every field can be
-	// changed.
+	// spec is the desired state. You can change every field, and the operator never writes to
+	// it.
 	//
-	// Changes to scaling, replicas, suspend, backlog, provision, podMonitor and
-	// networkPolicy restart no relay.
-	// Any other change starts a rolling update, which removes an old relay only after a new
-	// one is ready. After a change to delivery, to ordering, or to the mapping
-	// that claims use, the new relays become ready but claim only after the last old relay
-	// has stopped.
+	// Changes to scaling, replicas, suspend, backlog, provision, podMonitor and networkPolicy
+	// take effect without a restart. Any other change starts a rolling update, which removes an
+	// old relay only after a new one is ready. If you change the delivery, the ordering or the
+	// mapping that claims use, the new relays become ready but do not claim rows until the last
+	// old one has stopped.
 	//
-	// The API server accepts fields that contradict mapping or its preset. The fleet is then
-	// Stalled with SettingsInvalid, and running relays keep their previous settings.
-	// "relayfleet validate" finds such a mistake beforehand.
+	// The API server accepts fields that contradict the mapping or its preset. The fleet then
+	// becomes Stalled with the reason SettingsInvalid, and running relays keep their previous
+	// settings. Run "relayfleet validate" to catch such mistakes beforehand.
 	//
-	// Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays
-	// start, report it and continue when it appears. Relays test changed content on a
-	// separate connection and use it within two minutes, without a restart. Invalid or
-	// deleted content does not affect running relays. To replace an immutable Secret or
-	// ConfigMap, use a new name, because Kubernetes keeps serving the old content to pods.
+	// Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays report
+	// that and wait for it. When its content changes, they test it on a separate connection and
+	// switch to it within two minutes, without a restart. Invalid or deleted content does not
+	// affect running relays. To replace an immutable Secret or ConfigMap, use a new name,
+	// because Kubernetes keeps serving the old content to pods.
 	//
 	// The length of PostgreSQL names and status values is counted in bytes.
 	// +required
 	Spec OutboxRelaySpec `json:"spec,omitzero"`
 
-	// status is the observed state. An absent value is unknown, not zero. The operator
-	// writes the status when a condition or the size changes, when events become blocked or
-	// are repaired, when a number doubles or halves (at most every 30 s), and otherwise every
-	// ten minutes. Numbers are as old as the last write.
+	// status is the observed state, in which a missing value means unknown rather than zero. The
+	// operator updates it when a condition or the number of relays changes, when events become
+	// blocked or are repaired, and when a number doubles or halves (at most every 30 s).
+	// Otherwise it does so every ten minutes, so the numbers can be that old.
 	// +kubebuilder:default={"observedGeneration":-1}
 	// +optional
 	Status OutboxRelayStatus `json:"status,omitzero"`
@@ -109,23 +108,24 @@ type OutboxRelayList struct {
 // +kubebuilder:validation:XValidation:rule="!self.?provision.?table.hasValue() || has(self.provision.table.ownerURIFrom) || self.?database.?pooling.orValue('Session') != 'Transaction'",message="a table cannot be created through a pooler in transaction mode: write provision.table.ownerURIFrom, with a direct URI",fieldPath=".provision"
 // +kubebuilder:validation:XValidation:rule="self.?provision.?table.?existingRows.orValue('Publish') != 'Skip' || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0",message="existingRows Skip is for claims by shard: with a status column, relays publish the rows that have the status ready",fieldPath=".provision"
 type OutboxRelaySpec struct {
-	// table is the outbox table: "schema.table", or "table" in schema public. Each part
-	// has at most 63 lower-case letters, digits and underscores. Set either table or
-	// tableRef. Drain the old table before a change: its unpublished rows stay there.
+	// table is the outbox table, as "schema.table", or as "table" in the schema public. Each
+	// part can have up to 63 lower-case letters, digits and underscores. Set either table or
+	// tableRef. Drain the old table before you change this, because unpublished rows are left
+	// behind.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=127
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-z_][a-z0-9_]{0,62}[.])?[a-z_][a-z0-9_]{0,62}$')",message="write schema.table or table in lower case letters, digits and '_', each at most 63 long; any other name goes into tableRef"
 	// +optional
 	Table string `json:"table,omitempty"`
 
-	// tableRef names the outbox table exactly, including upper case and special
-	// characters. Set either table or tableRef.
+	// tableRef names a table whose name has upper-case or special characters. Set either table
+	// or tableRef.
 	// +optional
 	TableRef *TableReference `json:"tableRef,omitempty"`
 
-	// topic receives the events whose row names no topic. Required unless
-	// topicFrom.template or preset Debezium provides a topic for every row. It consists of
-	// letters, digits, dots, underscores and hyphens.
+	// topic is the topic for rows that do not specify their own. It can contain letters, digits,
+	// dots, underscores and hyphens, and is required unless topicFrom.template or the Debezium
+	// preset gives every row a topic.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=249
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._-]+$') && self != '.' && self != '..'",message="write a Kafka topic name: letters, digits, '.', '_' and '-', and not just dots"
@@ -136,47 +136,45 @@ type OutboxRelaySpec struct {
 	// +optional
 	TopicFrom *TopicFrom `json:"topicFrom,omitempty"`
 
-	// destination keeps the table from changing its Kafka cluster or topic by accident.
-	// Published rows are deleted, so a wrong topic is a loss.
+	// destination guards against publishing the table to another Kafka cluster or topic by
+	// accident. Because published rows are deleted, such a mistake would lose events.
 	// +optional
 	Destination Destination `json:"destination,omitzero"`
 
-	// leaseDurationSeconds is how long a claim is valid. When it expires, another relay
-	// can publish the rows of a crashed relay. With claims by shard, it is how long a
-	// frozen or disconnected relay keeps its shards; a crashed process frees them at once.
-	// Default: 30.
+	// leaseDurationSeconds is how long a frozen or disconnected relay keeps its shards. A relay
+	// that crashes frees them at once. With claims in rows, it is how long a claim is valid
+	// before another relay can publish the rows. Default: 30.
 	// +kubebuilder:validation:Minimum=5
 	// +kubebuilder:validation:Maximum=3600
 	// +optional
 	LeaseDurationSeconds int32 `json:"leaseDurationSeconds,omitempty"`
 
-	// batchSize is the maximum number of rows per claim. Default: 500; 1000 with claims by
-	// shard.
+	// batchSize is the maximum number of rows per claim. Default: 1000; 500 with claims in rows.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=10000
 	// +optional
 	BatchSize int32 `json:"batchSize,omitempty"`
 
-	// maxClaimSeconds limits how long a claim is renewed during slow sends. Then the sends
-	// are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
+	// maxClaimSeconds limits how long a claim is renewed during slow sends. After that, the
+	// sends are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
 	// four times leaseDurationSeconds.
 	// +kubebuilder:validation:Minimum=5
 	// +kubebuilder:validation:Maximum=7200
 	// +optional
 	MaxClaimSeconds int32 `json:"maxClaimSeconds,omitempty"`
 
-	// maxBytesInFlight limits the payload bytes that a relay holds. Each of its four
-	// batches gets a quarter, or one larger row; keys and headers count. A relay needs
-	// about three times this much memory plus 64 MiB, so the default memory limit supports
-	// up to 134217728. With schemaRegistry it needs more. Default: 33554432.
+	// maxBytesInFlight limits the bytes of payloads, keys and headers that a relay holds. Each
+	// of its four batches gets a quarter, or a single larger row. A relay needs about three
+	// times this much memory plus 64 MiB, and more with schemaRegistry, so the default memory
+	// limit supports up to 134217728. Default: 33554432.
 	// +kubebuilder:validation:Minimum=1048576
 	// +kubebuilder:validation:Maximum=1073741824
 	// +optional
 	MaxBytesInFlight int64 `json:"maxBytesInFlight,omitempty"`
 
-	// maxEventsPerSecond is the rate limit of the whole fleet, whatever its size. Events
-	// above it wait in the table, and scaling adds no relays for them. It cannot be
-	// combined with database.pooling Transaction. Default: no limit.
+	// maxEventsPerSecond is the rate limit of the whole fleet, whatever its size. Excess events
+	// wait in the table, and do not cause a scale-up. Cannot be combined with database.pooling
+	// Transaction. Default: no limit.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=10000000
 	// +optional
@@ -190,34 +188,33 @@ type OutboxRelaySpec struct {
 	// +required
 	Kafka Kafka `json:"kafka,omitzero"`
 
-	// provision creates the table and the topic by a Job: before the relays start, before a
-	// change that needs more, and when relays find either missing. Nothing is ever dropped.
-	// Condition Provisioned reports progress and failures. Default: nothing is created.
+	// provision runs a Job that creates the table and the topic, and never drops anything. It
+	// runs before the relays start, before a change that needs new objects, and when relays find
+	// the table or topic missing. The Provisioned condition reports the result. Default: nothing
+	// is created.
 	// +optional
 	Provision Provision `json:"provision,omitzero"`
 
-	// mapping describes the table's columns and status values. Default: preset Queue;
-	// preset Relayfleet in v1alpha1.
+	// mapping describes the table's columns and status values. Default: the Queue preset.
 	// +optional
 	Mapping Mapping `json:"mapping,omitzero"`
 
-	// schemaRegistry sends values in Confluent's wire format, with their registered schema.
-	// Relays encode JSON as Avro, validate JSON against a JSON Schema, and frame Protobuf.
+	// schemaRegistry enables Confluent's wire format for values. Depending on the registered
+	// schema, relays encode JSON as Avro, validate it against a JSON Schema, or frame Protobuf.
 	// They never register a schema. Default: payloads are sent unchanged.
 	// +optional
 	SchemaRegistry *SchemaRegistry `json:"schemaRegistry,omitempty"`
 
-	// encoding writes keys and values as a converter of Kafka Connect does behind Debezium's
-	// outbox event router. Default: keys are sent unchanged, and values as schemaRegistry says.
+	// encoding writes keys and values the way a Kafka Connect converter does behind Debezium's
+	// outbox event router. Default: keys are sent unchanged, and values follow schemaRegistry.
 	// +optional
 	Encoding Encoding `json:"encoding,omitzero"`
 
-	// cloudEvents adds the headers of CloudEvents in binary mode. Default: none.
+	// cloudEvents adds CloudEvents headers in binary mode. Default: none.
 	// +optional
 	CloudEvents *CloudEvents `json:"cloudEvents,omitempty"`
 
-	// tracing takes trace contexts from a column, and exports OpenTelemetry spans. Default:
-	// neither.
+	// tracing reads trace contexts from a column, and exports OpenTelemetry spans. Default: off.
 	// +optional
 	Tracing *Tracing `json:"tracing,omitempty"`
 
@@ -229,8 +226,8 @@ type OutboxRelaySpec struct {
 	// +optional
 	Delivery string `json:"delivery,omitempty"`
 
-	// ordering configures the order of publication. Default: by key with claims by shard,
-	// otherwise any order.
+	// ordering configures the order in which events are published. Default: by key; any order
+	// with claims in rows.
 	// +optional
 	Ordering Ordering `json:"ordering,omitzero"`
 
@@ -239,8 +236,8 @@ type OutboxRelaySpec struct {
 	// +optional
 	Priority Priority `json:"priority,omitzero"`
 
-	// retention configures the deletion of published rows. Default: rows are deleted at
-	// once with claims by shard, otherwise kept.
+	// retention configures the deletion of published rows. Default: deleted at once; kept with
+	// claims in rows.
 	// +optional
 	Retention Retention `json:"retention,omitzero"`
 
@@ -248,38 +245,38 @@ type OutboxRelaySpec struct {
 	// +optional
 	WakeUp WakeUp `json:"wakeUp,omitzero"`
 
-	// retry configures retries of events that the broker rejects. A broker or database
-	// outage uses no attempts.
+	// retry configures retries of events that the broker rejects. An outage of the broker or the
+	// database does not use up attempts.
 	// +optional
 	Retry Retry `json:"retry,omitzero"`
 
 	// scaling configures how the number of relays follows the backlog. Changes to mode,
-	// minReplicas and maxReplicas apply immediately, others with the next relay report.
+	// minReplicas and maxReplicas apply immediately, and the others when the relays next report.
 	// +optional
 	Scaling Scaling `json:"scaling,omitzero"`
 
-	// replicas is the number of relays in scaling mode Manual, where it must be at least
-	// 1. kubectl scale and a HorizontalPodAutoscaler write this field. Mode Auto ignores
-	// it and notes that in the status. With claims by shard, at most 32 relays run.
-	// Default: the current size.
+	// replicas is the number of relays in scaling mode Manual, where it must be at least 1. Both
+	// kubectl scale and a HorizontalPodAutoscaler write this field. In mode Auto it is ignored,
+	// and the status says so. With claims by shard, at most 32 relays run. Default: the current
+	// size.
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=100
 	// +optional
 	Replicas *int32 `json:"replicas,omitempty"`
 
-	// suspend stops all relays. They release their claims, and no event is published until
-	// it is false again. Default: false.
+	// suspend stops all relays. They release their claims, and nothing is published until you
+	// set it back to false. Default: false.
 	// +optional
 	Suspend bool `json:"suspend,omitempty"`
 
-	// logLevel is how much the relays log. Debug adds lines for each batch, without keys or
-	// payloads, which is a lot under load. A change replaces the relays. Default: Info.
+	// logLevel sets how much the relays log. Debug logs every batch, without keys or payloads,
+	// and is very verbose under load. Changing it replaces the relays. Default: Info.
 	// +kubebuilder:validation:Enum=Info;Debug
 	// +optional
 	LogLevel string `json:"logLevel,omitempty"`
 
-	// backlog sets the thresholds of condition BacklogOverLimit. They do not affect
-	// scaling. A change applies with the next relay report.
+	// backlog sets the thresholds of the BacklogOverLimit condition, which do not affect
+	// scaling. A change applies when the relays next report.
 	// +optional
 	Backlog BacklogLimits `json:"backlog,omitzero"`
 
@@ -291,23 +288,22 @@ type OutboxRelaySpec struct {
 	// +optional
 	NetworkPolicy NetworkPolicy `json:"networkPolicy,omitzero"`
 
-	// image pins the relay image. An image that does not support a field of this spec is
-	// reported as ImageTooOld. Default: the operator's image, which follows operator
-	// upgrades.
+	// image pins the relay image. If it does not support a field that you have set, the status
+	// reports ImageTooOld. Default: the operator's image, which follows operator upgrades.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=500
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[^ \\t\\n]+$')",message="write an image reference without spaces, such as registry.example.com/relayfleet:v1"
 	// +optional
 	Image string `json:"image,omitempty"`
 
-	// serviceAccount binds the fleet's own service account, NAME-relay, to a cloud role. The
-	// operator's flag --forbid-cloud-roles forbids it. Default: no role.
+	// serviceAccount binds the fleet's service account, NAME-relay, to a cloud role. Not allowed
+	// if the operator runs with --forbid-cloud-roles. Default: no role.
 	// +optional
 	ServiceAccount *ServiceAccount `json:"serviceAccount,omitempty"`
 
-	// commonMetadata adds labels and annotations to every object that the operator makes for
-	// the fleet and its replays, including pods. A change that reaches the pods replaces the
-	// relays. Default: none; those of the resource itself are never copied.
+	// commonMetadata adds labels and annotations to every object that the operator creates for
+	// the fleet and its replays, including pods. A change that affects the pods replaces the
+	// relays. The OutboxRelay's own metadata is never copied. Default: none.
 	// +optional
 	CommonMetadata CommonMetadata `json:"commonMetadata,omitzero"`
 
@@ -338,12 +334,11 @@ type TableReference struct {
 type Database struct {
 	// uriFrom selects a connection URI of the form
 	// `postgresql://user:password@host:port/database`. Set either uriFrom or host.
-	// Reloaded without a restart.
 	// +optional
 	URIFrom SecretSource `json:"uriFrom,omitzero"`
 
-	// host is the server's name or IP address, as an alternative to uriFrom. Requires
-	// name, one of username and usernameFrom, and one of passwordFrom and identity.
+	// host is the server's name or IP address, as an alternative to uriFrom. With it, you also
+	// need name, either username or usernameFrom, and either passwordFrom or identity.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')",message="write a host name or an IP address, without scheme, port or brackets"
@@ -367,16 +362,16 @@ type Database struct {
 	// +optional
 	Username Name `json:"username,omitempty"`
 
-	// usernameFrom selects the role name. Requires host. Reloaded without a restart.
+	// usernameFrom selects the role name. Requires host.
 	// +optional
 	UsernameFrom *SecretSource `json:"usernameFrom,omitempty"`
 
-	// passwordFrom selects the role's password. Requires host. Reloaded without a restart.
+	// passwordFrom selects the role's password. Requires host.
 	// +optional
 	PasswordFrom *SecretSource `json:"passwordFrom,omitempty"`
 
-	// identity logs in without a stored password, to a database of AWS, Azure or Google. It replaces
-	// passwordFrom, or the password of the URI. Requires TLS.
+	// identity logs in to a database on AWS, Azure or Google Cloud with the pod's identity,
+	// instead of passwordFrom or the password in the URI. Requires TLS.
 	// +optional
 	Identity *Identity `json:"identity,omitempty"`
 
@@ -385,8 +380,8 @@ type Database struct {
 	TLS DatabaseTLS `json:"tls,omitzero"`
 
 	// pooling is Session if a connection keeps its server session, or Transaction behind a
-	// transaction pooler. With Transaction, the rule of one fleet per table is not
-	// enforced. Claims by shard need Session. Default: Session.
+	// pooler in transaction mode. Claims by shard need Session. With Transaction, nothing
+	// prevents two fleets from using the same table. Default: Session.
 	// +optional
 	Pooling Pooling `json:"pooling,omitempty"`
 }
@@ -423,8 +418,8 @@ type DatabaseTLS struct {
 	// +optional
 	CAFrom *CertificateSource `json:"caFrom,omitempty"`
 
-	// clientCertificateFrom selects the client certificate for mutual TLS. Not allowed
-	// with mode Disable. Reloaded without a restart.
+	// clientCertificateFrom selects the client certificate for mutual TLS. Not allowed with mode
+	// Disable.
 	// +optional
 	ClientCertificateFrom *ClientCertificateSource `json:"clientCertificateFrom,omitempty"`
 }
@@ -440,12 +435,11 @@ type SecretSource struct {
 //
 // +kubebuilder:validation:XValidation:rule="has(self.secretKeyRef) != has(self.configMapKeyRef)",message="write exactly one of secretKeyRef and configMapKeyRef"
 type CertificateSource struct {
-	// secretKeyRef selects a key of a Secret. Set either secretKeyRef or configMapKeyRef.
+	// secretKeyRef selects a key of a Secret. Set this or configMapKeyRef.
 	// +optional
 	SecretKeyRef *KeyReference `json:"secretKeyRef,omitempty"`
 
-	// configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
-	// configMapKeyRef.
+	// configMapKeyRef selects a key of a ConfigMap. Set this or secretKeyRef.
 	// +optional
 	ConfigMapKeyRef *KeyReference `json:"configMapKeyRef,omitempty"`
 }
@@ -459,7 +453,7 @@ type KeyReference struct {
 	// +required
 	Name string `json:"name,omitempty"`
 
-	// key is the key in the object's data.
+	// key is the key in its data.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..') && self != '.'",message="write a key of the object's data: letters, digits, '-', '_' and '.', not starting with two dots"
@@ -483,7 +477,7 @@ type Kafka struct {
 	// +required
 	BootstrapServers []string `json:"bootstrapServers,omitempty"`
 
-	// tls enables TLS to the brokers. {} means VerifyFull with the image's CA bundle.
+	// tls enables TLS to the brokers. Set it to {} for VerifyFull with the image's CA bundle.
 	// Default: no encryption.
 	// +optional
 	TLS *KafkaTLS `json:"tls,omitempty"`
@@ -493,14 +487,14 @@ type Kafka struct {
 	// +optional
 	Authentication *KafkaAuthentication `json:"authentication,omitempty"`
 
-	// compression is the codec for record batches. Azure Event Hubs gets uncompressed
-	// batches unless this is Gzip. Default: None; LZ4 in v1alpha1.
+	// compression is the codec for record batches. With Azure Event Hubs, any value but Gzip
+	// sends them uncompressed. Default: None.
 	// +kubebuilder:validation:Enum=LZ4;Zstd;None;Gzip
 	// +optional
 	Compression string `json:"compression,omitempty"`
 
-	// clientID is the client.id of all connections to the brokers, in printable ASCII. Quotas
-	// and zone-aware brokers read it. Default: "relayfleet", a space and the pod's name.
+	// clientID is the client.id of all broker connections, in printable ASCII. It is used by
+	// quotas and zone-aware brokers. Default: "relayfleet", a space and the pod's name.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:Pattern=`^[ -~]*$`
@@ -533,8 +527,8 @@ type Retry struct {
 	// +optional
 	MaxBackoffSeconds int32 `json:"maxBackoffSeconds,omitempty"`
 
-	// maxAgeSeconds is the age that an event must reach, in addition to maxAttempts, to
-	// become FAILED. With 0, only attempts count. Default: 86400.
+	// maxAgeSeconds is how old an event must be to become FAILED, in addition to reaching
+	// maxAttempts. With 0, only attempts count. Default: 86400.
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=31536000
 	// +optional

@@ -2,9 +2,9 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// OutboxReplay requeues or discards FAILED rows of one outbox, or marks waiting rows as FAILED, and records the requester and reason
-// in an audit table. Without spec.execute it is a dry run. The name has at most 50
-// characters and no dot.
+// OutboxReplay requeues or discards the FAILED rows of one outbox, or marks waiting rows as
+// FAILED, and records the requester and the reason in an audit table. Without spec.execute
+// it is a dry run. Its name can have at most 50 characters and no dot.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -32,14 +32,14 @@ type OutboxReplay struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// spec describes the replay. Only execute, suspend, rowsPerSecond and
-	// activeDeadlineSeconds can change. The namespace, the name and the other fields
-	// identify the replay: applying the same object again, even in a rebuilt cluster,
-	// replays no row twice.
+	// spec describes the replay. You can change only execute, suspend, rowsPerSecond and
+	// activeDeadlineSeconds. The other fields identify the replay, together with its namespace
+	// and name, so applying the same object again never replays a row twice, even in a rebuilt
+	// cluster.
 	// +required
 	Spec OutboxReplaySpec `json:"spec,omitzero"`
 
-	// status is the progress of the replay. An absent value is unknown, not zero.
+	// status is the progress of the replay. A missing value means unknown rather than zero.
 	// +kubebuilder:default={"observedGeneration":-1}
 	// +optional
 	Status OutboxReplayStatus `json:"status,omitzero"`
@@ -77,19 +77,18 @@ type OutboxReplaySpec struct {
 	// +optional
 	Execute bool `json:"execute,omitempty"`
 
-	// republish selects SENT rows instead of FAILED rows, and so publishes them again.
-	// Default: false.
+	// republish selects SENT rows instead of FAILED ones, and publishes them again. Default:
+	// false.
 	// +optional
 	Republish bool `json:"republish,omitempty"`
 
-	// discard gives the rows up instead of requeueing them: they move into the audit table
-	// and are never published, and the later events of their keys follow. Default: false.
+	// discard moves the rows to the audit table instead of requeueing them. They are never
+	// published, and no longer block later events. Default: false.
 	// +optional
 	Discard bool `json:"discard,omitempty"`
 
-	// markFailed selects rows that wait for publication instead of FAILED rows, and makes them
-	// FAILED, so that they can be listed, corrected and discarded. It needs selection.topics.
-	// Default: false.
+	// markFailed selects waiting rows and marks them as FAILED, so that you can list, correct or
+	// discard them. Requires selection.topics. Default: false.
 	// +optional
 	MarkFailed bool `json:"markFailed,omitempty"`
 
@@ -113,8 +112,8 @@ type OutboxReplaySpec struct {
 	// +optional
 	RowsPerSecond int32 `json:"rowsPerSecond,omitempty"`
 
-	// activeDeadlineSeconds limits the run time. Rows already replayed are not rolled
-	// back. A change applies immediately. Default: 86400.
+	// activeDeadlineSeconds limits the run time, without rolling back rows already replayed. A
+	// change applies immediately. Default: 86400.
 	// +kubebuilder:validation:Minimum=60
 	// +kubebuilder:validation:Maximum=604800
 	// +optional
@@ -136,28 +135,26 @@ type OutboxReplaySpec struct {
 // +kubebuilder:validation:XValidation:rule="!(has(self.failedBefore) && (has(self.topics) || has(self.since)))",message="with topics or since, write until in place of failedBefore"
 // +kubebuilder:validation:XValidation:rule="!has(self.since) || !has(self.until) || self.since < self.until",message="since must be before until"
 type ReplaySelection struct {
-	// failedBefore selects rows that became FAILED (SENT, with republish) before this time
-	// by the database's clock, such as 2026-12-01T10:00:00Z. It excludes failures that
-	// occur after you review the dry run. Either failedBefore or until is required.
+	// failedBefore selects rows that became FAILED (or SENT, with republish) before this time on
+	// the database's clock, such as 2026-12-01T10:00:00Z. It keeps out failures that occur after
+	// you review the dry run. Set this or until.
 	// +kubebuilder:validation:XValidation:rule="self.getFullYear() >= 0",message="write a time as 2026-12-01T10:00:00Z"
 	// +optional
 	FailedBefore metav1.Time `json:"failedBefore,omitzero"`
 
-	// until selects rows that became FAILED (SENT, with republish; were created, with
-	// markFailed) before this time. It takes the place of failedBefore, and is required with
-	// topics or since.
+	// until selects rows that became FAILED (SENT with republish, or were created with
+	// markFailed) before this time. Use it instead of failedBefore when you set topics or since.
 	// +kubebuilder:validation:XValidation:rule="self.getFullYear() >= 0",message="write a time as 2026-12-01T10:00:00Z"
 	// +optional
 	Until metav1.Time `json:"until,omitzero"`
 
-	// since is the start of the range of time that until ends, and belongs to it. Default:
-	// any time.
+	// since is the inclusive start of the time range that ends at until. Default: any time.
 	// +kubebuilder:validation:XValidation:rule="self.getFullYear() >= 0",message="write a time as 2026-12-01T10:00:00Z"
 	// +optional
 	Since metav1.Time `json:"since,omitzero"`
 
-	// topics selects rows by the topic of their event. The fleet's topic includes the rows
-	// that name none. Default: all topics.
+	// topics selects rows by topic. Rows without a topic of their own count as the fleet's
+	// topic. Default: all topics.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=100
 	// +kubebuilder:validation:items:MinLength=1
@@ -234,16 +231,16 @@ type OutboxReplayStatus struct {
 	// +optional
 	Replayed *int64 `json:"replayed,omitempty"`
 
-	// discarded takes the place of replayed with spec.discard.
+	// discarded is the number of rows discarded, with spec.discard.
 	// +optional
 	Discarded *int64 `json:"discarded,omitempty"`
 
-	// marked takes the place of replayed with spec.markFailed.
+	// marked is the number of rows marked as FAILED, with spec.markFailed.
 	// +optional
 	Marked *int64 `json:"marked,omitempty"`
 
-	// failedAgain is the number of requeued rows that were FAILED when the replay ended. A
-	// replay follows its rows for up to 30 seconds.
+	// failedAgain is the number of requeued rows that were FAILED again when the replay ended.
+	// It watches them for up to 30 seconds.
 	// +optional
 	FailedAgain *int64 `json:"failedAgain,omitempty"`
 

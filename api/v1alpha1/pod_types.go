@@ -10,16 +10,16 @@ type PodOverrides struct {
 	// +optional
 	Resources Resources `json:"resources,omitzero"`
 
-	// labels are added to the pods. app.kubernetes.io/, relayfleet.io/ and
-	// pod-template-hash are reserved.
+	// labels are added to the pods. The prefixes app.kubernetes.io/ and relayfleet.io/ are
+	// reserved, as is pod-template-hash.
 	// +kubebuilder:validation:MaxProperties=20
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))",message="write labels as name or prefix/name: letters, digits, '-', '_' and '.'"
 	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/') && k != 'pod-template-hash')",message="labels of app.kubernetes.io/, relayfleet.io/ and pod-template-hash are reserved for selecting relays: choose other names"
 	// +optional
 	Labels map[string]LabelValue `json:"labels,omitempty"`
 
-	// annotations are added to the pods. relayfleet.io/ is reserved. AppArmor and seccomp
-	// annotations are not allowed.
+	// annotations are added to the pods. The prefix relayfleet.io/ is reserved, and AppArmor and
+	// seccomp annotations are not allowed.
 	// +kubebuilder:validation:MaxProperties=20
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))",message="write annotations as name or prefix/name: letters, digits, '-', '_' and '.'"
 	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.contains('relayfleet.io/'))",message="annotations of relayfleet.io/ are reserved for the operator: choose other names"
@@ -143,8 +143,8 @@ type Toleration struct {
 // Resources are a container's requests and limits. hack/quantity-schema.yaml validates
 // the quantities.
 type Resources struct {
-	// requests are the container's resource requests. Default: 100m CPU and 128Mi memory,
-	// each unless limits sets that resource.
+	// requests are the container's resource requests. Default: 100m CPU and 128Mi memory, except
+	// for a resource that is set in limits.
 	// +kubebuilder:validation:MaxProperties=5
 	// +optional
 	Requests corev1.ResourceList `json:"requests,omitempty"`

@@ -2,23 +2,24 @@ package v1alpha1
 
 // Provision names what the operator creates for a fleet.
 type Provision struct {
-	// table runs "relayfleet schema apply" for this spec: it creates a missing table of a
-	// preset, and adds missing columns, indexes, trigger, journal and the grants of the
-	// relays' role. {} uses the defaults. Default: the table is left alone.
+	// table runs "relayfleet schema apply" for this spec, which creates the preset's table or
+	// adds missing columns, indexes, the trigger, the journal and grants for the relays' role.
+	// Set it to {} for the defaults. Default: the table is left alone.
 	// +optional
 	Table *ProvisionTable `json:"table,omitempty"`
 
-	// topic creates spec.topic with the fleet's own login, which needs the right Create. An
-	// existing topic is never changed. {} uses the defaults. Default: no topic is created.
+	// topic creates spec.topic with the fleet's own login, which needs the Create permission. An
+	// existing topic is never changed. Set it to {} for the defaults. Default: no topic is
+	// created.
 	// +optional
 	Topic *ProvisionTopic `json:"topic,omitempty"`
 }
 
 // ProvisionTable configures the creation of the table.
 type ProvisionTable struct {
-	// ownerURIFrom selects the connection URI of the table's owner. Only the Job mounts it,
-	// never a relay. database.tls.mode and caFrom apply to it. Default: the relays' login,
-	// which then owns the table.
+	// ownerURIFrom selects the connection URI of the table's owner, which is used with
+	// database.tls.mode and caFrom. Only the Job mounts it, so relays never see it. Default: the
+	// relays' login, which then owns the table.
 	// +optional
 	OwnerURIFrom *SecretSource `json:"ownerURIFrom,omitempty"`
 
@@ -28,9 +29,9 @@ type ProvisionTable struct {
 	// +optional
 	Payload string `json:"payload,omitempty"`
 
-	// existingRows decides about the rows of a table that relays have never served by
-	// shard: Publish them, or Skip them, which marks them as published. Default: a table
-	// whose rows may have been published is not changed, and the fleet waits.
+	// existingRows decides what happens to existing rows when relays first claim a table by
+	// shard. Publish sends them, and Skip marks them as published. Default: if the rows may have
+	// been published already, the table is left alone and the fleet waits.
 	// +kubebuilder:validation:Enum=Publish;Skip
 	// +optional
 	ExistingRows string `json:"existingRows,omitempty"`

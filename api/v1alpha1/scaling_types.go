@@ -42,8 +42,8 @@ type Scaling struct {
 	// +optional
 	MaxReplicas int32 `json:"maxReplicas,omitempty"`
 
-	// maxDatabaseConnections limits the fleet's size by its database connections. A relay
-	// counts as eight; with wakeUp.mode Notify it opens one more. Default: no limit.
+	// maxDatabaseConnections caps the number of relays by their database connections. Each relay
+	// counts as eight, and opens one more with wakeUp.mode Notify. Default: no limit.
 	// +kubebuilder:validation:Minimum=10
 	// +kubebuilder:validation:Maximum=10000
 	// +optional
@@ -56,8 +56,8 @@ type Scaling struct {
 	// +optional
 	TargetBacklogAgeSeconds int32 `json:"targetBacklogAgeSeconds,omitempty"`
 
-	// catchUpSeconds is the longest time to clear a backlog. A shorter time needs more
-	// relays. Default: 300.
+	// catchUpSeconds is the time within which the fleet should clear a backlog. A shorter time
+	// needs more relays. Default: 300.
 	// +kubebuilder:validation:Minimum=10
 	// +kubebuilder:validation:Maximum=86400
 	// +optional
@@ -92,7 +92,7 @@ type Scaling struct {
 	CooldownSeconds *int32 `json:"cooldownSeconds,omitempty"`
 
 	// onIneffectiveScaleUp is the action when added relays do not raise throughput. Revert
-	// removes them and Hold keeps them. Both block scale-ups for 30 minutes. Ignore
+	// removes them and Hold keeps them, and both block scale-ups for 30 minutes. Ignore
 	// continues to scale up. Default: Revert.
 	// +kubebuilder:validation:Enum=Revert;Hold;Ignore
 	// +optional
@@ -101,7 +101,7 @@ type Scaling struct {
 
 // BacklogLimits are the thresholds of condition BacklogOverLimit.
 type BacklogLimits struct {
-	// limitRows is the threshold for eligible plus blocked rows. From 10000 on, it is
+	// limitRows is the threshold for eligible plus blocked rows. A value of 10000 or more is
 	// compared with status.backlog.estimatedRows. Default: no limit.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000000000000

@@ -20,12 +20,12 @@ func newBundle(connect connector, version string) *cobra.Command {
 	var path string
 	c := &cobra.Command{
 		Use:   "bundle NAME",
-		Short: "Writes a support archive of a fleet",
-		Long: `Writes a support archive of a fleet.
+		Short: "Writes a support archive for a fleet",
+		Long: `Writes a support archive for a fleet.
 
 The archive holds the OutboxRelay, the objects that belong to it, Kubernetes events, replays and
-logs. Secrets, payloads and event keys are left out. The archive does name your hosts, tables and
-topics, so read it before you share it.`,
+logs. It leaves out Secrets, payloads and event keys, but includes the names of your hosts, tables
+and topics, so read it before you share it.`,
 		Example: `  kubectl relayfleet bundle orders -n shop --file orders.tar.gz`,
 		Args:    needsFleetName,
 		RunE: func(c *cobra.Command, args []string) error {

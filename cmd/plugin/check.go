@@ -25,11 +25,11 @@ func newCheck(connect connector) *cobra.Command {
 		Short: "Validates the OutboxRelays in a file, and lists what each one needs",
 		Long: `Validates the OutboxRelays in a file, and lists what each one needs.
 
-The command validates each OutboxRelay as the API server and the relays would, and changes nothing
-in the cluster. The output lists the table, the topic and the Secrets that the fleet needs. If you
-may read Secrets, the output also names missing keys.
+Each OutboxRelay is validated as the API server and the relays would, without changing the cluster.
+The output lists the table, the topic and the Secrets that the fleet needs, and reports missing keys
+if you are allowed to read Secrets.
 
-With - as FILE, the command reads standard input.`,
+Use - as FILE to read standard input.`,
 		Example: `  kubectl relayfleet check orders.yaml`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {

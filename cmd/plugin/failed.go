@@ -19,9 +19,9 @@ func newFailed(connect connector) *cobra.Command {
 		Short: "Lists and shows a fleet's FAILED events, and marks waiting events as FAILED",
 		Long: `Lists and shows a fleet's FAILED events, and marks waiting events as FAILED.
 
-An event is FAILED when relays have stopped trying to publish it, for example because the broker
-refused the record as too large. The row stays in the table until you run "kubectl relayfleet
-replay" or "kubectl relayfleet discard".`,
+An event is FAILED when relays have stopped trying to publish it, for example because it is too
+large for the broker. It stays in the table until you run "kubectl relayfleet replay" or "kubectl
+relayfleet discard".`,
 		Example: `  kubectl relayfleet failed list orders -n shop`,
 		Args:    cobra.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
@@ -38,7 +38,7 @@ func newFailedList(connect connector) *cobra.Command {
 		Short: "Lists FAILED events with their errors, the oldest first",
 		Long: `Lists FAILED events with their errors, the oldest first.
 
-A running relay reads the table for you, so you need the right to create pods/exec.`,
+A running relay reads the table for you, so you need permission to create pods/exec.`,
 		Example: `  kubectl relayfleet failed list orders -n shop
 
   # List the events of one key that were too large
@@ -83,8 +83,8 @@ func newFailedShow(connect connector) *cobra.Command {
 		Short: "Shows one FAILED event",
 		Long: `Shows one FAILED event.
 
-ID is the primary key of the row, as "kubectl relayfleet failed list" prints it. A running relay
-reads the table for you, so you need the right to create pods/exec.`,
+ID is the row's primary key, as printed by "kubectl relayfleet failed list". A running relay reads
+the table for you, so you need permission to create pods/exec.`,
 		Example: `  kubectl relayfleet failed show orders 4711 -n shop --payload`,
 		Args:    cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {

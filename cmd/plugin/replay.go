@@ -44,8 +44,8 @@ func newReplay(connect connector) *cobra.Command {
 		Short: "Queues FAILED events to be published again",
 		Long: `Queues FAILED events to be published again.
 
-The command first counts the selected events in a dry run, and then asks whether to go on. In a
-script, add --execute instead of answering.
+It first counts the selected events in a dry run, and then asks you to confirm. In a script, add
+--execute to skip the question.
 
 The reason and your user name are recorded in the OutboxReplay and in the audit table
 relayfleet_replay.`,
@@ -66,11 +66,10 @@ func newDiscard(connect connector) *cobra.Command {
 		Short: "Discards FAILED events, so that later events of their keys can be published",
 		Long: `Discards FAILED events, so that later events of their keys can be published.
 
-The command first counts the selected events in a dry run, and then asks whether to go on. In a
-script, add --execute instead of answering.
+It first counts the selected events in a dry run, and then asks you to confirm. In a script, add
+--execute to skip the question.
 
-A discarded event is never published. The event moves from the outbox into the audit table
-relayfleet_replay.`,
+A discarded event is never published. It moves from the outbox to the audit table relayfleet_replay.`,
 		Example: `  kubectl relayfleet discard orders -n shop --id 4711 --reason 'a test order'`,
 	})
 }
@@ -85,11 +84,11 @@ func newFailedMark(connect connector) *cobra.Command {
 		Short: "Marks the waiting events of a wrong topic as FAILED",
 		Long: `Marks the waiting events of a wrong topic as FAILED.
 
-Use this command when rows name a topic that will never exist. Once the events are FAILED, you can
-list, correct or discard them.
+Use this when rows specify a topic that will never exist. Once the events are FAILED, you can list,
+correct or discard them.
 
-The command first counts the selected events in a dry run, and then asks whether to go on. In a
-script, add --execute instead of answering.`,
+It first counts the selected events in a dry run, and then asks you to confirm. In a script, add
+--execute to skip the question.`,
 		Example: `  kubectl relayfleet failed mark orders -n shop --for-topic ordres --reason 'mistyped topic'`,
 	})
 	c.Flag("for-topic").Usage, c.Flag("until").Usage = "select the events of these topics (required)", "select events that were created before this time (default: now)"
@@ -124,9 +123,9 @@ func (r *replayRun) command(connect connector, c *cobra.Command) *cobra.Command 
 		r.flags = connectionFlags(c, "context")
 		return r.run(c.Context(), relay)
 	}
-	c.Flags().StringVar(&r.Reason, "reason", "", "why you do this, for the audit table (required)")
+	c.Flags().StringVar(&r.Reason, "reason", "", "the reason to record in the audit table (required)")
 	c.Flags().StringVar(&r.before, "failed-before", "", "select events that failed before this time, such as 2026-12-01T10:00:00Z (default: now)")
-	c.Flags().StringVar(&r.before, "until", "", "select events before this time; another name for --failed-before")
+	c.Flags().StringVar(&r.before, "until", "", "an alias for --failed-before")
 	c.MarkFlagsMutuallyExclusive("failed-before", "until")
 	c.Flags().StringVar(&r.since, "since", "", "select events from this time on, such as 2026-12-01T09:00:00Z (default: any time)")
 	c.Flags().StringSliceVar(&r.Selection.Topics, "for-topic", nil, "select the events of these topics (default: all)")

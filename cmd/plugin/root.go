@@ -22,8 +22,8 @@ func New(version string) *cobra.Command {
 		Short: "Shows and repairs the Relayfleet fleets of a cluster",
 		Long: `Shows and repairs the Relayfleet fleets of a cluster.
 
-A fleet is one OutboxRelay and its relays. The plugin uses your kubeconfig, and acts with your
-rights.`,
+A fleet is one OutboxRelay and its relays. The plugin uses your kubeconfig and acts with your
+permissions.`,
 		Example: `  # List all fleets, the worst first
   kubectl relayfleet status
 

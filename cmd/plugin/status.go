@@ -35,9 +35,8 @@ func newStatus(connect connector) *cobra.Command {
 		Short: "Shows the state of all fleets, or of one fleet",
 		Long: `Shows the state of all fleets, or of one fleet.
 
-Without NAME, the command lists the fleets of all namespaces, the worst first. With NAME, the
-command shows the cause of that fleet's state, and what to do next. The exit status does not depend
-on the state.`,
+Without NAME, it lists the fleets in all namespaces, the worst first. With NAME, it explains that
+fleet's state and what to do next. The exit status does not depend on the state.`,
 		Example: `  kubectl relayfleet status
   kubectl relayfleet status orders -n shop --watch`,
 		Args: func(c *cobra.Command, args []string) error {

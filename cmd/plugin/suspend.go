@@ -17,8 +17,8 @@ func newSuspend(connect connector) *cobra.Command {
 		Short: "Stops all relays of a fleet",
 		Long: `Stops all relays of a fleet.
 
-The command sets spec.suspend, and waits until the last relay has stopped. New events wait in the
-table until you run "kubectl relayfleet resume".`,
+This sets spec.suspend and waits until the last relay has stopped. New events wait in the table
+until you run "kubectl relayfleet resume".`,
 		Example: `  kubectl relayfleet suspend orders -n shop`,
 		Args:    needsFleetName,
 		RunE:    func(c *cobra.Command, args []string) error { return suspendFleet(c, connect, args[0], timeout) },

@@ -22,8 +22,8 @@ func newUI(connect connector) *cobra.Command {
 		Short: "Shows the fleets in your browser",
 		Long: `Shows the fleets in your browser.
 
-The command serves a live page on your computer, prints the address, and runs until you press
-Ctrl-C. The page acts with your rights.`,
+This serves a live page on your computer, prints its address, and runs until you press Ctrl-C.
+Anything you do on the page uses your own permissions.`,
 		Example: `  kubectl relayfleet ui
 
   # Show one namespace, and refuse all changes
@@ -64,6 +64,6 @@ Ctrl-C. The page acts with your rights.`,
 func openBrowser(c *cobra.Command, url string) {
 	browser.Stdout, browser.Stderr = nil, nil // Without a browser, xdg-open lists each one that it has tried.
 	if err := browser.OpenURL(url); err != nil {
-		fmt.Fprintln(c.ErrOrStderr(), "No browser could be started. Open the address yourself.")
+		fmt.Fprintln(c.ErrOrStderr(), "Could not start a browser. Open the address yourself.")
 	}
 }

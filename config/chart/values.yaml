@@ -1,6 +1,6 @@
-# The defaults give the objects of config/install. Reference: docs/reference/chart-values.md.
+# The defaults produce the same objects as config/install. See docs/reference/chart-values.md.
 
-# Parts of object names. Labels and selectors do not change with them.
+# Override the names of objects. Labels and selectors are not affected.
 nameOverride: ""
 fullnameOverride: ""
 # The manager's namespace, if it is not the release's.
@@ -8,41 +8,41 @@ namespaceOverride: ""
 # Labels for every object and for the manager's pods.
 commonLabels: {}
 
-# The image of manager, relays and replays.
+# The image for the manager, the relays and replay Jobs.
 image:
   repository: ghcr.io/relayfleet/relayfleet
-  # Empty: the chart's appVersion.
+  # Defaults to the chart's appVersion.
   tag: ""
   digest: ""
   pullPolicy: ""
-# For the manager, as [{name: my-secret}].
+# Pull secrets for the manager, as [{name: my-secret}].
 imagePullSecrets: []
 relays:
-  # For all relays and replays, as [{name: my-secret}]. Each namespace with a fleet needs these Secrets.
+  # Pull secrets for all relays and replays. They must exist in every namespace with a fleet.
   imagePullSecrets: []
 
-# The namespaces to serve. Empty: the whole cluster.
+# The namespaces to watch. Leave this empty to watch the whole cluster.
 watchNamespaces: []
 # info or debug.
 logLevel: info
-# Further flags of `relayfleet manager`, as [--max-upgrades=2].
+# Extra flags for `relayfleet manager`, such as [--max-upgrades=2].
 extraArgs: []
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
 crds:
-  # The CRDs stay after an uninstall: deleting them deletes every fleet.
+  # The CRDs stay after an uninstall, because deleting them would delete every fleet.
   enabled: true
 rbac:
   create: true
   # The ClusterRoles that all installations share. They stay after an uninstall, like the CRDs.
   sharedRoles: true
-  # Adds the rights on fleets and replays to the ClusterRoles view, edit and admin.
+  # Adds permissions for fleets and replays to the ClusterRoles view, edit and admin.
   aggregateClusterRoles: true
 serviceAccount:
   create: true
-  # Empty: the name of the Deployment.
+  # Defaults to the name of the Deployment.
   name: ""
   annotations: {}
 
@@ -66,7 +66,7 @@ livenessProbe:
     port: probes
   periodSeconds: 20
   timeoutSeconds: 2
-# No user id: the image has one, and OpenShift assigns its own.
+# No user id is set here, because the image has one and OpenShift assigns its own.
 podSecurityContext:
   runAsNonRoot: true
   seccompProfile:
@@ -96,33 +96,33 @@ topologySpreadConstraints:
       app.kubernetes.io/name: relayfleet
       app.kubernetes.io/component: manager
 
-# Limits the manager's traffic to the API server, DNS, the reports of relays, and scrapes.
+# Limits the manager's traffic to the API server, DNS, polling the relays, and metrics scrapes.
 networkPolicy:
   enabled: false
   # The namespaces whose pods may scrape the manager.
   metricsNamespaces: [monitoring, openshift-user-workload-monitoring]
 
-# The manager's metrics. Needs the Prometheus operator.
+# A ServiceMonitor for the manager. Requires the Prometheus operator.
 serviceMonitor:
   enabled: false
   labels: {}
-  # Empty: no verification. The certificate is self-signed until --metrics-cert-dir names another.
+  # By default the certificate is not verified. It is self-signed unless you set --metrics-cert-dir.
   tlsConfig: {}
-  # This account gets the rights to discover manager and relays. An empty name grants none.
+  # This account is allowed to discover the manager and the relays. An empty name grants nothing.
   prometheusServiceAccount:
     name: prometheus-k8s
     namespace: monitoring
-# The alerts. Needs the Prometheus operator.
+# A PrometheusRule with the alerts. Requires the Prometheus operator.
 prometheusRule:
   enabled: false
   labels: {}
-# A ConfigMap for a Grafana that discovers dashboards by label.
+# A ConfigMap with the dashboard, which Grafana can discover by label.
 grafanaDashboard:
   enabled: false
-  # Empty: the manager's namespace.
+  # Defaults to the manager's namespace.
   namespace: ""
   labels:
     grafana_dashboard: "1"
 
-# Further objects of the release. They are not templates.
+# Extra objects to install with the release. They are not rendered as templates.
 extraObjects: []

@@ -75,7 +75,7 @@ func TestMistakesAreNamedWithoutValues(t *testing.T) {
 		configMap:             "has no OutboxRelay",
 		fleet + "---\n" + uri: "the document at line 12: write a mapping",
 		fleet + "---\n" + changed("orders\nspec", "[\nspec"):          "the document at line 12: invalid YAML: line 1",
-		changed("name: orders", "labels: {version: 1}"):               "metadata.labels: has a number in place of a text",
+		changed("name: orders", "labels: {version: 1}"):               "metadata.labels: has a number instead of a string",
 		changed("v1alpha1", "v1"):                                     "apiVersion: write outbox.relayfleet.io/v1beta1",
 		changed("outbox.relayfleet.io", "relayfleet.io"):              "apiVersion: write",
 		changed("OutboxRelay", "Outboxrelay"):                         "kind: write OutboxRelay",

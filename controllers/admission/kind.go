@@ -120,7 +120,7 @@ func readMetadata(object *unstructured.Unstructured) (meta *metav1.ObjectMeta, u
 
 func malformedMetadata(err error) string {
 	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && mismatch.Type.Kind() == reflect.String {
-		return fmt.Sprintf("metadata.%s: has a %s in place of a text: write it in quotes", mismatch.Field, mismatch.Value)
+		return fmt.Sprintf("metadata.%s: has a %s instead of a string: write it in quotes", mismatch.Field, mismatch.Value)
 	}
 	return "metadata: " + err.Error()
 }

@@ -115,7 +115,7 @@ func (r *reconciler) applyDeployment(ctx context.Context, s *relayScope) error {
 		logRollout(ctx, s, fleet, deployment.Generation)
 		s.state.templateGeneration = deployment.Generation
 		if s.upgrade.StartedAt.Equal(s.now) {
-			r.events.Eventf(s.relay, nil, corev1.EventTypeNormal, "Upgraded", "Upgrade", "the relays are replaced by ones of the operator's version")
+			r.events.Eventf(s.relay, nil, corev1.EventTypeNormal, "Upgraded", "Upgrade", "upgrading the relays to the operator's version")
 		}
 	}
 	s.state.annotations = deployment.Annotations

@@ -81,12 +81,12 @@ var fleetGauges = append([]fleetGauge{
 		func(s fleetSnapshot) (float64, bool) { return known(s.EventsInDoubt) }),
 	gaugeOf("desired_relays", "Desired number of relays.",
 		ofScaling(func(s *v1alpha1.ScalingStatus) *int32 { return s.DesiredReplicas })),
-	gaugeOf("recommended_relays", "How many relays there would be without limits.",
+	gaugeOf("recommended_relays", "Number of relays before limits are applied.",
 		ofScaling(func(s *v1alpha1.ScalingStatus) *int32 { return s.RecommendedReplicas })),
-	gaugeOf("ready_relays", "How many relays are ready.", func(s fleetSnapshot) (float64, bool) {
+	gaugeOf("ready_relays", "Number of ready relays.", func(s fleetSnapshot) (float64, bool) {
 		return known(s.ReadyReplicas)
 	}),
-	gaugeOf("spare_relays", "How many ready relays wait without shards.", func(s fleetSnapshot) (float64, bool) {
+	gaugeOf("spare_relays", "Number of ready relays that have no shards.", func(s fleetSnapshot) (float64, bool) {
 		return float64(s.SpareReplicas), conditions.IsSampled(&s.OutboxRelayStatus)
 	}),
 	gaugeOf("outdated", "Whether the fleet waits in the queue for an upgrade to the operator's version.", func(s fleetSnapshot) (float64, bool) {
@@ -101,7 +101,7 @@ var fleetGauges = append([]fleetGauge{
 var blockedBy = prometheus.NewDesc("relayfleet_fleet_blocked_by", "1 for a FAILED row that blocks others.", []string{"namespace", "name", "id"}, nil)
 
 // wrongTopic has at most report.MaxRefusingTopics series for a fleet.
-var wrongTopic = prometheus.NewDesc("relayfleet_fleet_wrong_topic", "1 for a missing or forbidden topic that rows name.", []string{"namespace", "name", "topic"}, nil)
+var wrongTopic = prometheus.NewDesc("relayfleet_fleet_wrong_topic", "1 for a missing or forbidden topic that rows refer to.", []string{"namespace", "name", "topic"}, nil)
 
 // conditionGauges has a metric for every condition: 1 is True, 0 is False.
 func conditionGauges() (gauges []fleetGauge) {

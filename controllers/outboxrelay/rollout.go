@@ -40,7 +40,7 @@ func (s *relayScope) runningRelaysNote() string {
 	if !slices.ContainsFunc(s.observation.Responses, func(r backlog.Response) bool { return r.Report.State == report.Running }) {
 		return ""
 	}
-	return "; the previous relays still publish, as the previous spec says"
+	return "; the previous relays still publish with the previous spec"
 }
 
 func (s *relayScope) isRolloutPaused() bool {

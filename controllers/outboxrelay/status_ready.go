@@ -130,7 +130,7 @@ func (s *relayScope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	case arePodsRefused(s.deployment):
 		set(conditions.ReasonPodsRefused, children.PodsRefused(s.deployment)+s.previousRelaysNote())
 	default:
-		set(conditions.ReasonRolloutInProgress, "the relays are being replaced by ones of the current template"+s.previousRelaysNote())
+		set(conditions.ReasonRolloutInProgress, "the relays are being updated to the current template"+s.previousRelaysNote())
 	}
 }
 

@@ -70,7 +70,7 @@ func (s *relayScope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
 	case scaling.BrokerUnavailable:
 		set(metav1.ConditionFalse, string(s.decision.Reason), "the broker, a partition or the schema registry is unavailable: the size is held, more relays could not help")
 	case scaling.CredentialsInvalid:
-		set(metav1.ConditionFalse, string(s.decision.Reason), "the relays' credentials are missing or refused: the size is held, more relays would have the same")
+		set(metav1.ConditionFalse, string(s.decision.Reason), "the relays' credentials are missing or refused: the size is held, more relays could not help")
 	default:
 		message := "the size follows the backlog"
 		if s.relay.Spec.Replicas != nil {

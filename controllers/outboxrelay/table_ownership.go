@@ -103,7 +103,7 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionUnknown, conditions.ReasonDestinationUnprotected, "the destination of "+table+" is not protected: "+s.protectionAdvice())
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction:
 		set(metav1.ConditionUnknown, conditions.ReasonNotProven, "behind a pooler in transaction mode no relay can lock "+table+
-			" for its fleet: make sure yourself that no other one works on it")
+			" for its fleet: make sure that no other fleet uses it")
 	case h.code == problem.Unchecked:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported a check yet")
 	case h.code == problem.TableNotOwned:

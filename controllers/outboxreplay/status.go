@@ -70,9 +70,9 @@ func (s *replayScope) summary() summary {
 	case s.replay.Spec.MarkFailed:
 		return summary{phaseProgressing, conditions.ReasonRunning, "rows are being marked as FAILED: status.marked says how many"}
 	case s.replay.Spec.Discard:
-		return summary{phaseProgressing, conditions.ReasonRunning, "the discard runs: status.discarded says how far it is"}
+		return summary{phaseProgressing, conditions.ReasonRunning, "the discard is running: status.discarded shows its progress"}
 	default:
-		return summary{phaseProgressing, conditions.ReasonRunning, "the replay runs: status.replayed says how far it is"}
+		return summary{phaseProgressing, conditions.ReasonRunning, "the replay is running: status.replayed shows its progress"}
 	}
 }
 

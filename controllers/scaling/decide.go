@@ -179,7 +179,7 @@ func (in input) change() verdict {
 	case in.grows():
 		return in.recommend(in.wanted, BacklogOverTarget, "from %d to %s", in.current, relays(in.wanted))
 	case in.reverts():
-		return in.recommend(in.wanted, ScaleUpIneffective, "more relays did not publish more, so from %d back to %d", in.current, in.wanted)
+		return in.recommend(in.wanted, ScaleUpIneffective, "more relays did not publish more, so the size goes from %d back to %d", in.current, in.wanted)
 	case in.shrinks():
 		to := max(in.wanted, in.peakRequired())
 		return in.recommend(to, BacklogLow, "from %d to %s", in.current, relays(to))

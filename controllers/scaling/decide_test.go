@@ -164,11 +164,11 @@ func TestHoldRules(t *testing.T) {
 		},
 		"wrong credentials for the broker": {
 			overloaded, func(s *Sample, _ *History) { s.Broker = Refused },
-			CredentialsInvalid, "the credentials for the broker are missing or refused: the size stays 2, more relays would have the same",
+			CredentialsInvalid, "the credentials for the broker are missing or refused: the size stays 2, more relays could not help",
 		},
 		"wrong credentials for the database, which is why there is no sample": {
 			overloaded, func(s *Sample, _ *History) { s.Database, s.Backlog = Refused, nil },
-			CredentialsInvalid, "the credentials for the database are missing or refused: the size stays 2, more relays would have the same",
+			CredentialsInvalid, "the credentials for the database are missing or refused: the size stays 2, more relays could not help",
 		},
 		"a database outage, which is why there is no sample": {
 			overloaded, func(s *Sample, _ *History) { s.Database, s.Backlog = Unavailable, nil },
@@ -218,11 +218,11 @@ func TestHoldRules(t *testing.T) {
 		},
 		"a throughput that has just fallen": {
 			overloaded, func(s *Sample, _ *History) { s.Backlog.PublishedPerMinute = new(int64(4500)) },
-			Stabilizing, "the size stays 2 until the relays show a steady throughput, by which a scale-up can be judged",
+			Stabilizing, "the size stays 2 until throughput is steady enough to judge a scale-up",
 		},
 		"relays that publish nothing": {
 			func() fleet { f := overloaded; f.publish = 0; return f }(), nil,
-			Stabilizing, "the size stays 2 until the relays show a steady throughput, by which a scale-up can be judged",
+			Stabilizing, "the size stays 2 until throughput is steady enough to judge a scale-up",
 		},
 		"a backlog that falls": {
 			func() fleet { f := overloaded; f.arrive, f.publish, f.waiting = 90, 130, 9000; return f }(),

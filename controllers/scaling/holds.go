@@ -13,7 +13,7 @@ var holdRules = []holdRule{
 	sampleUnavailable,   // an unknown backlog is not an empty one
 	historyIncomplete,   // a scale-down needs a full window
 	brokerUnavailable,   // more relays could not publish either
-	credentialsInvalid,  // more relays would have the same ones
+	credentialsInvalid,  // more relays could not help ones
 	databaseUnavailable, // more relays could not claim either
 	rateLimited,         // more relays would share the same limit
 	relaysNotReady,      // the last scale-up is incomplete
@@ -50,7 +50,7 @@ func credentialsInvalid(in input) (verdict, bool) {
 	if in.sample.Broker == Refused {
 		dependency = "broker"
 	}
-	return in.hold(CredentialsInvalid, "the credentials for the %s are missing or refused: the size stays %d, more relays would have the same", dependency, in.current),
+	return in.hold(CredentialsInvalid, "the credentials for the %s are missing or refused: the size stays %d, more relays could not help", dependency, in.current),
 		in.sample.Broker == Refused || in.sample.Database == Refused
 }
 
@@ -160,7 +160,7 @@ func effectUnknown(in input) (verdict, bool) {
 		return in.hold(Stabilizing, "the size stays %d until the effect of the last scale-up is measured", in.current), true
 	}
 	_, isKnown := in.history.throughput(in.sample)
-	return in.hold(Stabilizing, "the size stays %d until the relays show a steady throughput, by which a scale-up can be judged", in.current), !isKnown
+	return in.hold(Stabilizing, "the size stays %d until throughput is steady enough to judge a scale-up", in.current), !isKnown
 }
 
 // The limit and the reasons of a fleet that waits for its table.

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -40,16 +41,22 @@ func reference(t *testing.T) string {
 	return string(data)
 }
 
-func documentedFields(t *testing.T, part string) []string {
+// documentedFields lists the fields under a heading. If the type of a field links to another
+// section, the fields of that section count as its children.
+func documentedFields(t *testing.T, heading string) []string {
 	t.Helper()
-	_, section, found := strings.Cut(reference(t), "\n## "+part+"\n")
-	require.True(t, found)
+	_, section, found := strings.Cut(reference(t), "# "+heading+"\n")
+	require.True(t, found, heading)
 	section, _, _ = strings.Cut(section, "\n##")
 	var fields []string
-	for line := range strings.Lines(section) {
-		if name, isField := strings.CutPrefix(line, "| `"); isField {
-			name, _, _ = strings.Cut(name, "`")
-			fields = append(fields, name)
+	for _, row := range regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (?:\\[(\\w+)\\]\\(#)?").FindAllStringSubmatch(section, -1) {
+		field, linkedType := row[1], row[2]
+		fields = append(fields, field)
+		if linkedType == "" {
+			continue
+		}
+		for _, child := range documentedFields(t, linkedType) {
+			fields = append(fields, field+"."+child)
 		}
 	}
 	return fields

@@ -58,8 +58,8 @@ func TestSecondFleetKeepsOneStandbyRelay(t *testing.T) {
 	f.setReport(o, pod, tableOwnedBy(foreign.UID))
 	f.wait("no name", func(o *v1alpha1.OutboxRelay) bool {
 		return meta.FindStatusCondition(o.Status.Conditions, v1alpha1.ConditionTableOwned).Message ==
-			`another fleet, of another namespace or cluster or without an operator, works on table "public.outbox", and only one fleet may: `+
-				"delete or suspend one of the two, or correct spec.table; one relay waits here and takes over when the other fleet has gone"
+			`another fleet, of another namespace or cluster or without an operator, works on table "public.outbox", and only one fleet can do so at a time: `+
+				"delete or suspend one of the two, or correct spec.table; one relay stays on standby and takes over when the other fleet has stopped"
 	})
 
 	f.setReport(o, pod, noProblem)
@@ -86,7 +86,7 @@ func TestWaitingForPreviousRelaysIsNotAnOutage(t *testing.T) {
 	f.pod(o, waitingForPreviousRelays)
 	require.Eventually(t, func() bool { return f.deployment().Generation > d.Generation }, waitTimeout, waitInterval)
 	c := f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, string(problem.RelaysOfBefore))
-	require.Contains(t, c.Message, "look for pods on nodes that are lost")
+	require.Contains(t, c.Message, "look for pods on unreachable nodes")
 	f.markDeployed(1) // The new one is ready, and the old one is lost with its node.
 	require.NoError(t, admin.Delete(t.Context(), old))
 	f.waitForPolls(2)
@@ -110,6 +110,6 @@ func TestOwnershipIsUnknownWithTransactionPooling(t *testing.T) {
 	f.startOperator()
 	f.markDeployed(1)
 	c := f.waitFor(v1alpha1.ConditionTableOwned, metav1.ConditionUnknown, conditions.ReasonNotProven)
-	require.Contains(t, c.Message, "make sure yourself")
+	require.Contains(t, c.Message, "make sure that no other fleet uses it")
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 }

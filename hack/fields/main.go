@@ -43,6 +43,14 @@ type schema struct {
 
 type row struct{ Path, Type, Allowed, Default, Description string }
 
+// referenceTypes names the references to Secrets and ConfigMaps by their fields, because a CRD has
+// no type names. The page describes each of them once, and links to that section.
+var referenceTypes = map[string]string{
+	"secretKeyRef":                 "SecretSource",
+	"configMapKeyRef secretKeyRef": "CertificateSource",
+	"secretRef":                    "ClientCertificateSource",
+}
+
 func main() {
 	if err := run(os.Args[1:]); err != nil {
 		log.Fatal(err)
@@ -60,10 +68,36 @@ func run(paths []string) error {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	return template.Must(template.New("page").Parse(page)).Execute(os.Stdout, crds)
+	references := map[string]schema{}
+	for _, c := range crds {
+		for _, version := range c.Spec.Versions {
+			version.Schema.OpenAPIV3Schema.collectReferences(references)
+		}
+	}
+	data := map[string]any{"CRDs": crds, "References": references}
+	return template.Must(template.New("page").Parse(page)).Execute(os.Stdout, data)
 }
 
-// Rows lists all fields below s, depth first.
+// referenceType is empty unless s is one of referenceTypes.
+func (s schema) referenceType() string {
+	return referenceTypes[strings.Join(slices.Sorted(maps.Keys(s.Properties)), " ")]
+}
+
+// collectReferences keeps the last schema of each reference type, which is that of the version with
+// descriptions.
+func (s schema) collectReferences(found map[string]schema) {
+	if name := s.referenceType(); name != "" {
+		found[name] = s
+	}
+	if s.Items != nil {
+		s.Items.collectReferences(found)
+	}
+	for _, field := range s.Properties {
+		field.collectReferences(found)
+	}
+}
+
+// Rows lists the fields below s, depth first, without those inside references.
 func (s schema) Rows(prefix string) (rows []row) {
 	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
 		field := s.Properties[name]
@@ -75,7 +109,9 @@ func (s schema) Rows(prefix string) (rows []row) {
 		if field.Items != nil && name != "conditions" { // Kubernetes documents the fields of a condition.
 			field = *field.Items
 		}
-		rows = append(rows, field.Rows(prefix+name+".")...)
+		if field.referenceType() == "" {
+			rows = append(rows, field.Rows(prefix+name+".")...)
+		}
 	}
 	return rows
 }
@@ -87,11 +123,22 @@ func (s schema) describe(name string) (description, fallback string) {
 		text = strings.TrimPrefix(text, prefix)
 	}
 	description, fallback, _ = strings.Cut(text, " Default: ")
-	return description, strings.TrimSuffix(fallback, ".")
+	return capitalize(description), strings.TrimSuffix(fallback, ".")
+}
+
+// capitalize starts a sentence with a capital, unless its first word is the name of a field.
+func capitalize(text string) string {
+	word, _, _ := strings.Cut(text, " ")
+	if word == "" || word != strings.ToLower(word) || strings.Contains(word, ".") {
+		return text
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
 }
 
 func (s schema) typeName() string {
-	switch {
+	switch reference := s.referenceType(); {
+	case reference != "":
+		return fmt.Sprintf("[%s](#%s)", reference, strings.ToLower(reference))
 	case s.Items != nil:
 		return "list of " + s.Items.typeName() + "s"
 	case s.AdditionalProperties != nil:

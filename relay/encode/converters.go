@@ -101,7 +101,7 @@ func (f *framer) scalarAvro(ctx context.Context, e *event.Event, what, suffix st
 	if found == nil {
 		subject := at.topic + suffix
 		if len(subject) > maxSubjectBytes || !subjectName.MatchString(subject) {
-			return nil, reject("the event's topic makes no subject: use letters, digits, '.', '_' and '-'")
+			return nil, reject("the event's topic is not valid in a subject: use letters, digits, '.', '_' and '-'")
 		}
 		found = f.lookUp(ctx, at, registry.KeyOf(subject, *f.settings.SchemaRegistry, f.settings.Encoding))
 	}

@@ -190,7 +190,7 @@ func TestAvroFallsBackOnlyForUnknownAndMissingMembers(t *testing.T) {
 func TestProtobufFallsBackOnlyForUnknownFields(t *testing.T) {
 	const earlier, text = `message M { int64 old = 1; string amount = 2; }`, "\x08\x01\x12\x01a"
 	requireFallback(t, sr.TypeProtobuf, earlier, `message M { string amount = 2; }`, text, "")
-	requireFallback(t, sr.TypeProtobuf, earlier, `message M { int64 amount = 2; }`, text, `field "amount" has another type`)
+	requireFallback(t, sr.TypeProtobuf, earlier, `message M { int64 amount = 2; }`, text, `field "amount" has a different type`)
 }
 
 func TestPinnedAndBinaryPayloadsGetNoEarlierVersion(t *testing.T) {

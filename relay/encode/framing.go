@@ -160,7 +160,7 @@ func (f *framer) lookUpSubject(ctx context.Context, e *event.Event, recordName s
 		return nil, reject("the event has no record name: the column or header of schemaRegistry.recordNameFrom is missing or empty")
 	}
 	if len(subject) > maxSubjectBytes || !subjectName.MatchString(subject) {
-		return nil, reject("the event's topic or record name makes no subject: use letters, digits, '.', '_', '$' and '-'")
+		return nil, reject("the event's topic or record name is not valid in a subject: use letters, digits, '.', '_', '$' and '-'")
 	}
 	return f.lookUp(ctx, at, registry.Key{Subject: subject}), nil
 }

@@ -101,7 +101,7 @@ func TestSubjectsByRecordName(t *testing.T) {
 		require.Equal(t, problem.OK, f.health)
 		f.requireValue(named("shop.Order", `{"n":1}`), prefix+"\x01\x02")
 		f.requireFailed(named("", `{"n":1}`), "no record name")
-		f.requireFailed(named("../77", `{"n":1}`), "makes no subject")
+		f.requireFailed(named("../77", `{"n":1}`), "is not valid in a subject")
 	}
 }
 
@@ -211,7 +211,7 @@ func TestProtobuf(t *testing.T) {
 	f.requireValue(named("shop.Placed", ""), prefix+"\x01"+"\x00")
 	f.requireValue(named("shop.Paid", "\x0a\x01a"), prefix+"\x01"+"\x02\x02"+"\x0a\x01a")
 	f.requireValue(named("Paid", prefix+"\x01\x00"), prefix+"\x01\x00")
-	f.requireFailed(named("Placed", "\x0a\x0277"), `field "n" has another type`)
+	f.requireFailed(named("Placed", "\x0a\x0277"), `field "n" has a different type`)
 	f.requireFailed(named("Placed", "\x20\x01"), "field number 4 is not in message Placed")
 	f.requireFailed(named("Placed", `{"n":77}`), "do not convert JSON")
 	f.requireFailed(named("shop.Placed.Nested", ""), "no top-level message")

@@ -13,9 +13,9 @@ import (
 // ones.
 const (
 	CauseSecondJournal = "a relay has written the batch into a second journal table"
-	CauseOtherKey      = "the key has changed since the batch was sent, as by another key column or key encoding"
+	CauseOtherKey      = "the key has changed since the batch was sent, perhaps through a new key column or key encoding"
 
-	causeReturned = "rows that this relay has published are back in the table, as from a dump"
+	causeReturned = "rows that this relay has published are back in the table, perhaps from a dump"
 	causeChanged  = "rows were changed or deleted while their events were published"
 	causeOld      = "the batch was repeated after more than ten minutes, so the broker may have forgotten it"
 	causeRestored = "the database was restored or has lost commits, the journal was emptied, or the table or its id column was replaced"

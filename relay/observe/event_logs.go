@@ -30,7 +30,7 @@ type eventLog struct {
 func logEvents(log *slog.Logger, defaultTopic string) pipeline.Observer {
 	l := &eventLog{log: log, defaultTopic: defaultTopic}
 	l.omitted.write = func(counts []int) {
-		log.Warn("too many events to name each, lines left out", "lines", counts[0], "limitPerMinute", eventLinesPerMinute)
+		log.Warn("too many events to log individually, lines omitted", "lines", counts[0], "limitPerMinute", eventLinesPerMinute)
 	}
 	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {

@@ -66,13 +66,13 @@ func NewMetrics() *Metrics {
 	m.wakeUps = m.counter("hinted_waits_total", "Wake-ups by a notification.")
 	m.stalled = m.counter("standstill_seconds_total", "Time lost to process stalls, counting the longest stall of each second.")
 	m.rateLimited = m.counter("rate_limited_seconds_total", "Time that claims have waited for the rate limit.")
-	m.throttled = m.counter("broker_throttled_seconds_total", "Time in which a broker has throttled the relay because of a quota.")
-	m.refusingTopics = m.gauge("refusing_topics", "Topics that take no records while others continue.")
+	m.throttled = m.counter("broker_throttled_seconds_total", "Time for which a broker throttled the relay because of a quota.")
+	m.refusingTopics = m.gauge("refusing_topics", "Topics that refuse records while others accept them.")
 	m.emptyClaims = m.counter("empty_claims_total", "Claims that found nothing due.")
 
-	m.claim = m.histogram("claim_seconds", "How long claims took that found events.")
-	m.send = m.histogram("send_seconds", "How long batches took from the first send to their outcomes.")
-	m.settle = m.histogram("settle_seconds", "How long recording the outcomes of a batch took.")
+	m.claim = m.histogram("claim_seconds", "Duration of claims that found events.")
+	m.send = m.histogram("send_seconds", "Time from the first send of a batch until its outcomes are known.")
+	m.settle = m.histogram("settle_seconds", "Time taken to record the outcomes of a batch.")
 	m.latency = newLatencyHistogram()
 	m.registry.MustRegister(m.latency)
 
@@ -80,14 +80,14 @@ func NewMetrics() *Metrics {
 	m.bytes = m.gauge("payload_bytes_in_flight", "Payload bytes that this relay holds.")
 	m.shards = m.gauge("owned_shards", "Shards that this relay owns; NaN with claims in rows.")
 	m.shards.Set(math.NaN())
-	m.publishing = m.gauge("publishing", "1 if the audit of the table finds progress, 0 if publishing has stopped; NaN without a verdict.")
+	m.publishing = m.gauge("publishing", "1 if the audit of the table finds progress, 0 if publishing has stopped; NaN if unknown.")
 	m.publishing.Set(math.NaN())
 	m.inDoubt = m.gauge("events_in_doubt", "Events of the whole table that may have been published twice since its journal was created; NaN without delivery ExactlyOnce.")
 	m.inDoubt.Set(math.NaN())
 	m.registryUp = m.gauge("schema_registry_up", "1 if the relay can read the schemas that it needs, 0 if not; NaN without a schema registry.")
 	m.registryUp.Set(math.NaN())
 	m.earlierVersions = m.counter("earlier_schema_version_events_total", "Events that were encoded with an earlier version of their subject, because they did not fit the latest.")
-	m.spans = m.counters("spans_total", "Spans of sampled events, by whether the collector has them.", "result", "exported", "dropped")
+	m.spans = m.counters("spans_total", "Spans of sampled events, by export result.", "result", "exported", "dropped")
 	m.table = m.tableGauges()
 	m.findings = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: metricsPrefix + "table_findings", Help: "1 if the latest schema check has this finding; see docs/reference/findings.md.",
@@ -104,10 +104,10 @@ func NewMetrics() *Metrics {
 func (m *Metrics) tableGauges() tableGauges {
 	g := tableGauges{
 		sampledAt:      m.gauge("table_looked_at_timestamp_seconds", "Time of the backlog sample that the other table metrics show."),
-		oldestEligible: m.gauge("table_oldest_eligible_age_seconds", "Age, since it was due, of the oldest row that could be claimed; 0 when there is none."),
-		oldestUnsent:   m.gauge("table_oldest_unsent_age_seconds", "Age, since its insert, of the oldest row that is neither SENT nor FAILED; 0 when there is none."),
+		oldestEligible: m.gauge("table_oldest_eligible_age_seconds", "Time since the oldest claimable row became due; 0 when there is none."),
+		oldestUnsent:   m.gauge("table_oldest_unsent_age_seconds", "Age of the oldest row that is neither SENT nor FAILED; 0 when there is none."),
 		eligible:       m.gauge("table_eligible_rows", "Rows that could be claimed; counting stops at a cap."),
-		claimed:        m.gauge("table_claimed_rows", "Rows under a claim of any relay; counting stops at a cap. 0 with claims by shard."),
+		claimed:        m.gauge("table_claimed_rows", "Rows claimed by any relay; counting stops at a cap. 0 with claims by shard."),
 		expired:        m.gauge("table_expired_leases", "Rows with an expired lease that are not yet reclaimed; counting stops at a cap."),
 		failed:         m.gauge("table_failed_rows", "Rows that are FAILED; counting stops at a cap."),
 	}

@@ -52,7 +52,7 @@ func (r Refusal) Cause(table string) string {
 	if r.Refusing.Fleet != "" && r.Refusing.Fleet == r.Own.Fleet {
 		owner += " with another uid"
 	}
-	difference := "the record has another Kafka cluster or topicFrom than this fleet"
+	difference := "the recorded Kafka cluster or topicFrom differs from this fleet's"
 	if len(recorded) > 0 {
 		difference = fmt.Sprintf("the record has %s, but this fleet has %s", strings.Join(recorded, " and "), strings.Join(own, " and "))
 	}

@@ -15,11 +15,11 @@ const (
 
 // Ordering says in which order events are published.
 type Ordering struct {
-	// Mode is Key to publish the events of each key in order. Default: None; Key by shard, if a key
-	// column is mapped.
+	// Mode is the ordering mode. Key publishes the events of each key in order. Default: Key with
+	// claims by shard and a key column, otherwise None.
 	Mode OrderingMode `json:"mode,omitempty"`
-	// OnFailed says whether a FAILED event blocks the later events of its key. Only with mode Key.
-	// Default: Halt.
+	// OnFailed decides whether a FAILED event blocks later events with the same key. It requires mode
+	// Key. Default: Halt.
 	OnFailed OnFailed `json:"onFailed,omitempty"`
 }
 
@@ -48,20 +48,20 @@ const (
 type Priority struct {
 	// Enabled claims rows with a higher value in mapping.columns.priority first. Default: false.
 	Enabled bool `json:"enabled,omitempty"`
-	// OldestPercent is the share of each claim for the rows that have been due longest. 1 to 50.
-	// Default: 10.
+	// OldestPercent is the share of each claim reserved for the rows that have been due longest, from
+	// 1 to 50. Default: 10.
 	OldestPercent int `json:"oldestPercent,omitempty"`
 }
 
 // Retention says what becomes of published rows.
 type Retention struct {
-	// Policy says whether relays delete published rows. Default: Keep in rows, Delete by shard.
+	// Policy decides whether relays delete published rows. Default: Delete; Keep with claims in rows.
 	Policy RetentionPolicy `json:"policy,omitempty"`
-	// SentSeconds is how long a published row stays. Only with Delete. 60 to 31536000. Default: 604800
-	// (a week) in rows; by shard, rows are deleted at once.
+	// SentSeconds is how long a published row is kept, from 60 to 31536000. It requires policy Delete.
+	// Default: deleted at once; 604800 (a week) with claims in rows.
 	SentSeconds int `json:"sentSeconds,omitempty"`
-	// Statuses are at most 5 statuses whose rows are deleted. Only in rows. Default: the status of
-	// published rows.
+	// Statuses lists up to 5 statuses whose rows are deleted. It requires claims in rows. Default: the
+	// status of published rows.
 	Statuses []string `json:"statuses,omitempty"`
 }
 
@@ -77,10 +77,11 @@ const (
 
 // WakeUp says how a relay learns of new rows.
 type WakeUp struct {
-	// Mode is Auto to use the trigger relayfleet_wake where the table has it, Poll to only poll, or
-	// Notify to LISTEN on Channel. Default: Auto.
+	// Mode chooses between the relayfleet_wake trigger if the table has it (Auto), polling alone
+	// (Poll), and a LISTEN on the channel (Notify). Default: Auto.
 	Mode WakeUpMode `json:"mode,omitempty"`
-	// Channel is the one that the table's trigger notifies. Required with Notify, and only for it.
+	// Channel is the channel that your trigger notifies. It is required with Notify, and not allowed
+	// otherwise.
 	Channel string `json:"channel,omitempty"`
 }
 

@@ -4,28 +4,29 @@ import "regexp"
 
 // Database says how to reach the outbox.
 type Database struct {
-	// URIFile holds a connection URI with its password. It is read at each new connection.
+	// URIFile is a file with the connection URI, including the password. It is read for each new
+	// connection.
 	URIFile string `json:"uriFile,omitempty"`
 	// Host is a host name or an IP address.
 	Host string `json:"host,omitempty"`
-	// Port is the port on that host. 1 to 65535. Default: 5432.
+	// Port is the server's port, from 1 to 65535. Default: 5432.
 	Port int `json:"port,omitempty"`
 	// Name is the name of the database.
 	Name string `json:"name,omitempty"`
 	// Username is the role's name.
 	Username string `json:"username,omitempty"`
-	// UsernameFile holds the role's name, in place of that key.
+	// UsernameFile is a file with the role's name, instead of username.
 	UsernameFile string `json:"usernameFile,omitempty"`
-	// PasswordFile holds the role's password.
+	// PasswordFile is a file with the role's password.
 	PasswordFile string `json:"passwordFile,omitempty"`
-	// Identity logs in without a stored password, in place of passwordFile or the URI's password. It
-	// needs TLS.
+	// Identity logs in with a cloud identity, instead of passwordFile or the password in the URI. It
+	// requires TLS.
 	Identity *Identity `json:"identity,omitempty"`
 
-	// TLS secures the connection. With `--database-url` and without this key, the sslmode of the URL
-	// decides.
+	// TLS configures TLS. If you use `--database-url` and leave this key out, the URL's sslmode
+	// applies.
 	TLS TLS `json:"tls,omitzero"`
-	// Pooling is the mode of a pooler in front of the database. Transaction works only in rows.
+	// Pooling is the mode of a pooler in front of the database. Transaction requires claims in rows.
 	// Default: Session.
 	Pooling Pooling `json:"pooling,omitempty"`
 
@@ -60,26 +61,25 @@ const (
 
 // TLS configures server verification and the client certificate.
 type TLS struct {
-	// Mode says how the server is verified. Disable is only for a database. Default: VerifyFull.
+	// Mode sets how the server is verified. Only the database allows Disable. Default: VerifyFull.
 	Mode TLSMode `json:"mode,omitempty"`
-	// CAFile holds the certificates to trust, in PEM. Default: the system's.
+	// CAFile is a PEM file with the certificates to trust. Default: the system's.
 	CAFile string `json:"caFile,omitempty"`
-	// CertificateFile holds the relay's client certificate, in PEM.
+	// CertificateFile is a PEM file with the client certificate.
 	CertificateFile string `json:"certificateFile,omitempty"`
-	// PrivateKeyFile holds the key of that certificate. Write both or neither.
+	// PrivateKeyFile is a file with its private key. Set both or neither.
 	PrivateKeyFile string `json:"privateKeyFile,omitempty"`
 }
 
 // Kafka says how to reach the broker.
 type Kafka struct {
-	// BootstrapServers are at most 20 addresses, each host:port. Default: required.
+	// BootstrapServers lists up to 20 brokers, as host:port. Default: required.
 	BootstrapServers []string `json:"bootstrapServers"`
-	// TLS turns TLS on, also if it is empty. Default: no TLS.
+	// TLS enables TLS, even if it is empty. Default: no TLS.
 	TLS *TLS `json:"tls,omitempty"`
-	// Authentication is a SASL login. PLAIN and OAUTHBEARER need TLS. Default: no login.
+	// Authentication configures SASL. PLAIN and OAUTHBEARER require TLS. Default: none.
 	Authentication *Authentication `json:"authentication,omitempty"`
-	// Compression is the codec of record batches. Every consumer must have it. Default: LZ4 in version
-	// 1, None in version 2.
+	// Compression is the codec for record batches, which all consumers must support. Default: None.
 	Compression Compression `json:"compression,omitempty"`
 	// ClientID is the client.id of all connections, at most 255 printable ASCII characters. Default:
 	// `relayfleet`, followed by a space and `$POD_NAME` if that is set.
@@ -113,17 +113,17 @@ const (
 type Authentication struct {
 	// Type is the SASL mechanism. Default: required.
 	Type Mechanism `json:"type"`
-	// Username is for PLAIN and SCRAM.
+	// Username is the user name for PLAIN and SCRAM.
 	Username string `json:"username,omitempty"`
-	// UsernameFile holds the username, in place of that key.
+	// UsernameFile is a file with the user name, instead of username.
 	UsernameFile string `json:"usernameFile,omitempty"`
-	// PasswordFile holds the password for PLAIN and SCRAM.
+	// PasswordFile is a file with the password for PLAIN and SCRAM.
 	PasswordFile string `json:"passwordFile,omitempty"`
-	// OAuth gets a token for OAUTHBEARER with client credentials.
+	// OAuth fetches OAUTHBEARER tokens with the client credentials grant.
 	OAuth *OAuth `json:"oauth,omitempty"`
-	// TokenFile holds a token for OAUTHBEARER that another program renews, in place of oauth.
+	// TokenFile is a file with an OAUTHBEARER token that another program renews, instead of oauth.
 	TokenFile string `json:"tokenFile,omitempty"`
-	// Identity gets a token for OAUTHBEARER from AWS or Google, in place of oauth.
+	// Identity gets OAUTHBEARER tokens from AWS or Google, instead of oauth.
 	Identity *Identity `json:"identity,omitempty"`
 	// Extensions are the SASL extensions of an OAUTHBEARER login.
 	Extensions map[string]string `json:"extensions,omitempty"`
@@ -131,32 +131,33 @@ type Authentication struct {
 
 // OAuth is the client credentials grant of RFC 6749, section 4.4.
 type OAuth struct {
-	// TokenEndpoint is an https address; http only on loopback. Default: required.
+	// TokenEndpoint is the URL that issues tokens. It must use https, except on loopback. Default:
+	// required.
 	TokenEndpoint string `json:"tokenEndpoint"`
 	// ClientID is the client's ID. Default: required.
 	ClientID string `json:"clientID"`
-	// ClientSecretFile holds the client's secret. Default: required.
+	// ClientSecretFile is a file with the client secret. Default: required.
 	ClientSecretFile string `json:"clientSecretFile"`
-	// Scope is requested if it is set.
+	// Scope is the scope to request.
 	Scope string `json:"scope,omitempty"`
-	// Audience is requested if it is set.
+	// Audience is the audience to request.
 	Audience string `json:"audience,omitempty"`
-	// CAFile holds the certificates to trust for the endpoint. Default: the system's.
+	// CAFile is a file with the certificates to trust for the endpoint. Default: the system's.
 	CAFile string `json:"caFile,omitempty"`
 }
 
 // Identity is a login with the process's identity at a cloud provider. It has one field per
 // provider.
 type Identity struct {
-	// AWS signs each login with the IAM credentials of IRSA, of EKS Pod Identity, of an ECS task, or
-	// of AWS_ACCESS_KEY_ID.
+	// AWS signs each login with IAM credentials from IRSA, EKS Pod Identity, an ECS task or
+	// AWS_ACCESS_KEY_ID.
 	AWS *AWSIdentity `json:"aws,omitempty"`
-	// Azure logs in to the database with a token of Microsoft Entra. It needs tls.mode VerifyFull.
+	// Azure logs in to the database with a Microsoft Entra token. It requires tls.mode VerifyFull.
 	Azure *AzureIdentity `json:"azure,omitempty"`
-	// Google logs in with a token of a Google service account. It needs tls.mode VerifyFull, or for
-	// the database VerifyCA with tls.caFile.
+	// Google logs in as a Google service account. It requires tls.mode VerifyFull or, for the
+	// database, VerifyCA with tls.caFile.
 	Google *GoogleIdentity `json:"google,omitempty"`
-	// CAFile holds the certificates to trust for the endpoints of azure or google. Default: the
+	// CAFile is a file with the certificates to trust for the Azure or Google endpoints. Default: the
 	// system's.
 	CAFile string `json:"caFile,omitempty"`
 }
@@ -168,7 +169,7 @@ type AzureIdentity struct {
 	TenantID string `json:"tenantID"`
 	// ClientID is the client ID of the managed identity or application. Default: required.
 	ClientID string `json:"clientID"`
-	// TokenFile holds the workload's own token, which Entra exchanges. It is read for each exchange.
+	// TokenFile is a file with the workload's own token, which is read for each exchange with Entra.
 	// Default: required.
 	TokenFile string `json:"tokenFile"`
 	// Endpoint is Entra's address. Default: `https://login.microsoftonline.com`.
@@ -177,12 +178,12 @@ type AzureIdentity struct {
 
 // GoogleIdentity is a Google service account that the workload may impersonate.
 type GoogleIdentity struct {
-	// ServiceAccount is the address of the Google service account. Default: required.
+	// ServiceAccount is the email address of the Google service account. Default: required.
 	ServiceAccount string `json:"serviceAccount"`
 	// Provider is the workload identity provider that trusts the issuer of the workload's token.
 	// Default: required.
 	Provider string `json:"provider"`
-	// TokenFile holds the workload's own token, which Google exchanges. It is read for each exchange.
+	// TokenFile is a file with the workload's own token, which is read for each exchange with Google.
 	// Default: required.
 	TokenFile string `json:"tokenFile"`
 	// STSEndpoint is the address of the Security Token Service. Default: `https://sts.googleapis.com`.
@@ -200,33 +201,35 @@ type AWSIdentity struct {
 
 // HTTPTLS configures TLS to an HTTP service. Certificate and host name are always verified.
 type HTTPTLS struct {
-	// CAFile holds the certificates to trust, in PEM. Default: the system's.
+	// CAFile is a PEM file with the certificates to trust. Default: the system's.
 	CAFile string `json:"caFile,omitempty"`
-	// CertificateFile holds the relay's client certificate, in PEM.
+	// CertificateFile is a PEM file with the client certificate.
 	CertificateFile string `json:"certificateFile,omitempty"`
-	// PrivateKeyFile holds the key of that certificate. Write both or neither.
+	// PrivateKeyFile is a file with its private key. Set both or neither.
 	PrivateKeyFile string `json:"privateKeyFile,omitempty"`
 }
 
 // HTTPAuthentication is a basic or a bearer login. Its files are read for each request.
 type HTTPAuthentication struct {
-	// Username is for a basic login.
+	// Username is the user name for basic authentication.
 	Username string `json:"username,omitempty"`
-	// UsernameFile holds the username, in place of that key.
+	// UsernameFile is a file with the user name, instead of username.
 	UsernameFile string `json:"usernameFile,omitempty"`
-	// PasswordFile holds the password of a basic login.
+	// PasswordFile is a file with the password for basic authentication.
 	PasswordFile string `json:"passwordFile,omitempty"`
-	// TokenFile holds a bearer token, in place of a basic login.
+	// TokenFile is a file with a bearer token, instead of basic authentication.
 	TokenFile string `json:"tokenFile,omitempty"`
 }
 
 // HTTPHeader is sent with each request to an HTTP service. Write one of value and valueFile.
 type HTTPHeader struct {
-	// Name is none of Accept, Connection, Content-*, Host and Transfer-Encoding. Default: required.
+	// Name is the header name. Accept, Connection, Content-*, Host and Transfer-Encoding are reserved.
+	// Default: required.
 	Name string `json:"name"`
-	// Value is printable ASCII that is no secret.
+	// Value is the header value, in printable ASCII. Use valueFile for secrets.
 	Value string `json:"value,omitempty"`
-	// ValueFile holds the value, and is read for each request. It needs https, except on loopback.
+	// ValueFile is a file with the value, which is read for each request. It requires https, except on
+	// loopback.
 	ValueFile string `json:"valueFile,omitempty"`
 }
 

@@ -9,23 +9,24 @@ import (
 // Destination protects a table against a fleet that would publish its rows to another Kafka cluster
 // or topic.
 type Destination struct {
-	// Protect records the fleet and its destination in the table relayfleet_destination. Every relay
-	// obeys such a record, also without this key. Default: true; false in version 1.
+	// Protect records the fleet and its destination in the relayfleet_destination table. Relays
+	// respect an existing record whatever this key says. Default: true.
 	Protect *bool `json:"protect,omitempty"`
-	// Replaces names what the fleet replaces on purpose. A relay that is refused logs what to write.
+	// Replaces confirms an intended change by naming what the fleet replaces. If a relay is refused,
+	// its log tells you what to set here.
 	Replaces Replaced `json:"replaces,omitzero"`
 }
 
 // Replaced names a recorded destination, or the fleet's previous table.
 type Replaced struct {
-	// ClusterID is the recorded id of the Kafka cluster. Default: that of the fleet's own cluster.
+	// ClusterID is the recorded id of the Kafka cluster. Default: the fleet's own cluster.
 	ClusterID string `json:"clusterID,omitempty"`
 	// Topic is the recorded topic. Default: the fleet's own.
 	Topic string `json:"topic,omitempty"`
-	// TopicFrom is the recorded source of a row's own topic. Default: the fleet's own.
+	// TopicFrom is the recorded topicFrom. Default: the fleet's own.
 	TopicFrom TopicFrom `json:"topicFrom,omitzero"`
-	// Table is the fleet's previous table, as schema.name. It lets --create make a table of a new
-	// name.
+	// Table is the fleet's previous table, as schema.name. It allows --create to create a table with a
+	// new name.
 	Table string `json:"table,omitempty"`
 }
 

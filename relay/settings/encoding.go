@@ -11,12 +11,12 @@ import (
 // Debezium's outbox event router.
 type Encoding struct {
 	// Key is Plain (StringConverter), JSON or JSONWithSchema (JsonConverter), or Avro (version 1 of
-	// the subject TOPIC-key, unless pinned). A change moves keys to other partitions. Default: as
+	// the subject TOPIC-key, unless pinned). Changing it moves keys to other partitions. Default: like
 	// Plain, with a warning if the registry has a key subject.
 	Key KeyEncoding `json:"key,omitempty"`
-	// Value is Plain (unchanged, also with a registry), or the payload as one string: JSONString or
-	// JSONStringWithSchema (JsonConverter), or AvroString (subject TOPIC-value). Default: as Plain, or
-	// by schemaRegistry if that is set.
+	// Value is Plain (unchanged, even with a registry), or sends the payload as one string: JSONString
+	// or JSONStringWithSchema (JsonConverter), or AvroString (subject TOPIC-value). Default: the
+	// registered schema with schemaRegistry, otherwise Plain.
 	Value ValueEncoding `json:"value,omitempty"`
 }
 

@@ -15,7 +15,7 @@ type Fleet struct {
 	Namespace string `json:"namespace,omitempty"`
 	// Name is the fleet's name.
 	Name string `json:"name,omitempty"`
-	// UID is that of the OutboxRelay. Only the operator writes it.
+	// UID is the UID of the OutboxRelay. Only the operator sets it.
 	UID string `json:"uid,omitempty"`
 }
 

@@ -3,16 +3,15 @@ package settings
 // Mapping is a preset with overrides, as written in the file. Names are verbatim, as in
 // PostgreSQL's catalog.
 type Mapping struct {
-	// Preset is the table layout that the other keys start from. Default: Relayfleet in version 1,
-	// Queue in version 2.
+	// Preset is the table layout that the other keys override. Default: Queue.
 	Preset Preset `json:"preset,omitempty"`
-	// Columns replace column names of the preset; "" says that the table has no such column.
+	// Columns overrides the preset's column names. Use "" if the table has no such column.
 	Columns Columns `json:"columns,omitzero"`
-	// Statuses replace values of the status column.
+	// Statuses overrides the preset's status values.
 	Statuses Statuses `json:"statuses,omitzero"`
-	// Headers are further record headers, each a column or a constant. At most 20.
+	// Headers lists up to 20 extra record headers, each from a column or a constant.
 	Headers []HeaderColumn `json:"headers,omitempty"`
-	// Filter selects the rows that relays serve. Default: all rows.
+	// Filter selects the rows to publish. Default: all rows.
 	Filter Filter `json:"filter,omitzero"`
 }
 
@@ -65,16 +64,16 @@ type Statuses struct {
 type HeaderColumn struct {
 	// Name is the header's name.
 	Name string `json:"name"`
-	// Column holds the value; NULL sends no header.
+	// Column is the column with the value. NULL omits the header.
 	Column string `json:"column,omitempty"`
-	// Value is the same for every record.
+	// Value is a constant value.
 	Value string `json:"value,omitempty"`
 }
 
 // Filter selects rows by the value of one column. Relays neither read nor change the other rows.
 type Filter struct {
-	// Column is compared with the values. Relays must not write it.
+	// Column is the column to compare. It cannot be one that relays write.
 	Column string `json:"column"`
-	// Values are 1 to 50 values of the column, written as text.
+	// Values lists 1 to 50 values to match, written as text.
 	Values []string `json:"values"`
 }

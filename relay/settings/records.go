@@ -7,25 +7,25 @@ import (
 
 // SchemaRegistry is a registry with Confluent's API.
 type SchemaRegistry struct {
-	// URL is an http or https address. It may have a path. Default: required.
+	// URL is the registry's http or https address, which may have a path. Default: required.
 	URL string `json:"url"`
-	// TLS configures an https address.
+	// TLS configures TLS for an https URL.
 	TLS *HTTPTLS `json:"tls,omitempty"`
-	// Authentication is a basic or bearer login. It needs https, except on loopback. Default: no
-	// login.
+	// Authentication configures basic or bearer authentication. It requires https, except on loopback.
+	// Default: none.
 	Authentication *HTTPAuthentication `json:"authentication,omitempty"`
-	// Headers are sent with each request. There are at most 10.
+	// Headers lists up to 10 headers to send with each request.
 	Headers []HTTPHeader `json:"headers,omitempty"`
-	// SubjectStrategy names an event's subject: TOPIC-value, the record's name, or TOPIC-NAME.
+	// SubjectStrategy chooses an event's subject: TOPIC-value, the record name, or TOPIC-NAME.
 	// Default: Topic.
 	SubjectStrategy SubjectStrategy `json:"subjectStrategy,omitempty"`
-	// RecordNameFrom provides the record's name. It also selects the branch of a top-level Avro union,
-	// and a Protobuf message. Write one of its keys.
+	// RecordNameFrom provides the record name, which also selects the branch of a top-level Avro union
+	// or a Protobuf message. Set one of its keys.
 	RecordNameFrom *ValueSource `json:"recordNameFrom,omitempty"`
 	// Versions pins at most 50 subjects to versions. Default: the latest version of each subject.
 	Versions map[string]int `json:"versions,omitempty"`
-	// AvroInput is what the application writes for an Avro subject. In version 2, Binary needs
-	// versions. Default: JSON.
+	// AvroInput is what the application writes for an Avro subject. Binary requires versions. Default:
+	// JSON.
 	AvroInput AvroInput `json:"avroInput,omitempty"`
 }
 
@@ -98,24 +98,24 @@ func (r SchemaRegistry) LacksPin(fleetTopic string) bool {
 type CloudEvents struct {
 	// Source is a URI or a relative reference, such as /shop/orders. Default: required.
 	Source string `json:"source"`
-	// TypeFrom provides the attribute type. Write one of its keys. Default: required.
+	// TypeFrom provides the type attribute. Set one of its keys. Default: required.
 	TypeFrom ValueSource `json:"typeFrom"`
 }
 
 // ValueSource provides a text for each event: one of its fields.
 type ValueSource struct {
-	// Column holds the text.
+	// Column is the column to read it from.
 	Column string `json:"column,omitempty"`
-	// Header is the name of the event's header that holds the text.
+	// Header is the event header to read it from.
 	Header string `json:"header,omitempty"`
-	// Value is the same for every event.
+	// Value is a constant for all events.
 	Value string `json:"value,omitempty"`
 }
 
 // Tracing says where trace contexts are, and where spans go.
 type Tracing struct {
-	// ContextColumn holds a W3C traceparent, a JSON object, or Java properties. Relays send it as
-	// headers.
+	// ContextColumn is a column with a W3C traceparent, a JSON object or Java properties, which relays
+	// send as headers.
 	ContextColumn string `json:"contextColumn,omitempty"`
 	// Collector receives a span for each event with a sampled context. Default: no spans.
 	Collector *Collector `json:"collector,omitempty"`
@@ -123,14 +123,14 @@ type Tracing struct {
 
 // Collector is a receiver of OTLP over HTTP.
 type Collector struct {
-	// URL is an http or https address. Relays append /v1/traces unless it ends so. Default: required.
+	// URL is the OTLP/HTTP endpoint. Relays append /v1/traces if it is missing. Default: required.
 	URL string `json:"url"`
-	// TLS configures an https address.
+	// TLS configures TLS for an https URL.
 	TLS *HTTPTLS `json:"tls,omitempty"`
-	// Authentication is a basic or bearer login. It needs https, except on loopback. Default: no
-	// login.
+	// Authentication configures basic or bearer authentication. It requires https, except on loopback.
+	// Default: none.
 	Authentication *HTTPAuthentication `json:"authentication,omitempty"`
-	// Headers are sent with each request. There are at most 10.
+	// Headers lists up to 10 headers to send with each request.
 	Headers []HTTPHeader `json:"headers,omitempty"`
 }
 

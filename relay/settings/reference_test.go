@@ -22,9 +22,12 @@ func referenceRows(t *testing.T) [][]string {
 	return regexp.MustCompile("(?m)^\\| `(.*?)` \\|.*?\\| (.*?) \\| (.*) \\|$").FindAllStringSubmatch(string(page), -1)
 }
 
-// withEveryNumber is a file in which every numeric key has an effect.
-const withEveryNumber = `{version: 1, table: {schema: s, name: t}, topic: t, kafka: {bootstrapServers: ["k:1"], tls: {}},
-  database: {host: h, name: d, usernameFile: u, passwordFile: p}, priority: {enabled: true}, retention: {policy: Delete}}`
+const (
+	requiredKeys = `version: 2, table: {schema: s, name: t}, topic: t, kafka: {bootstrapServers: ["k:1"], tls: {}},
+  database: {host: h, name: d, usernameFile: u, passwordFile: p}`
+	// withEveryNumber is a file in which every numeric key has an effect.
+	withEveryNumber = "{" + requiredKeys + ", mapping: {preset: Relayfleet}, priority: {enabled: true}, retention: {policy: Delete}}"
+)
 
 func TestReferenceGivesTheLimitsThatParseEnforces(t *testing.T) {
 	checked := 0
@@ -48,13 +51,20 @@ func TestReferenceGivesTheLimitsThatParseEnforces(t *testing.T) {
 	require.GreaterOrEqual(t, checked, 10)
 }
 
+// A cell begins with the default for the default table. That for claims in rows may follow.
 func TestReferenceGivesTheDefaultsThatParseSets(t *testing.T) {
-	s, err := Parse([]byte(withEveryNumber))
+	requireDocumentedDefaults(t, "{"+requiredKeys+"}", `^`)
+	requireDocumentedDefaults(t, withEveryNumber, `\b`)
+}
+
+func requireDocumentedDefaults(t *testing.T, file, anchor string) {
+	t.Helper()
+	s, err := Parse([]byte(file))
 	require.NoError(t, err)
 	data, err := json.Marshal(s)
 	require.NoError(t, err)
 	var written, parsed map[string]any
-	require.NoError(t, yaml.Unmarshal([]byte(withEveryNumber), &written))
+	require.NoError(t, yaml.Unmarshal([]byte(file), &written))
 	require.NoError(t, json.Unmarshal(data, &parsed))
 	checked := 0
 	for _, row := range referenceRows(t) {
@@ -63,7 +73,7 @@ func TestReferenceGivesTheDefaultsThatParseSets(t *testing.T) {
 		if value := parent[key]; value != nil && before[key] == nil && reflect.TypeOf(value).Kind() != reflect.Map {
 			text, err := json.Marshal(value)
 			require.NoError(t, err)
-			require.Regexp(t, `^`+strings.Trim(string(text), `"`)+`\b`, row[2], row[1])
+			require.Regexp(t, anchor+strings.Trim(string(text), `"`)+`\b`, row[2], row[1])
 			checked++
 		}
 	}

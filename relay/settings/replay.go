@@ -174,7 +174,7 @@ func (r Replay) Validate() error {
 	p.check(!r.Discard || !r.Republish, "replay.discard", "cannot be combined with republish: only FAILED events can be discarded")
 	p.check(!r.Discard || r.Reason == "" || strings.TrimSpace(r.Reason) != "", "replay.reason", "is blank: say why")
 	p.check(r.Reason != "", "replay.reason", "is required: say why")
-	p.check(r.RequestedBy != "", "replay.requestedBy", "is required: say who wants it")
+	p.check(r.RequestedBy != "", "replay.requestedBy", "is required: name the requester")
 	for _, text := range slices.Concat(s.IDs, s.Keys, s.Topics, []string{s.ErrorPattern, r.Reason, r.RequestedBy}) {
 		if strings.ContainsRune(text, 0) {
 			p.check(false, "replay", "a text has a NUL character, which no column of a table can hold: leave it out")

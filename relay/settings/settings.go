@@ -25,65 +25,65 @@ const (
 // Settings is the whole file. Durations are whole seconds with the unit in the
 // key, as in the resource.
 type Settings struct {
-	// Version is 2. Version 1 has the same keys and three other defaults: preset Relayfleet,
-	// compression LZ4, and no protection of the destination. Default: required.
+	// Version is the version of the file format. Set it to 2. Default: required.
 	Version int `json:"version"`
-	// Fleet names the relays that share the table. Relays without it are one fleet if they publish to
-	// the same place.
+	// Fleet identifies the relays that share the table. Without it, relays count as one fleet if they
+	// publish to the same destination.
 	Fleet Fleet `json:"fleet"`
-	// Table is the outbox, with names exactly as in PostgreSQL's catalog. Default: required.
+	// Table is the outbox table, spelled exactly as in PostgreSQL's catalog. Default: required.
 	Table Table `json:"table"`
-	// Topic gets the events that name no topic. Required, unless topicFrom.template or the preset
-	// names a topic for every row.
+	// Topic is the topic for rows that do not specify their own. It is required unless
+	// topicFrom.template or the preset gives every row a topic.
 	Topic string `json:"topic,omitempty"`
-	// TopicFrom says where a row's own topic is. Write one of its keys. Default:
-	// mapping.columns.topic.
+	// TopicFrom derives the topic from each row. Set one of its keys. Default: mapping.columns.topic.
 	TopicFrom TopicFrom `json:"topicFrom,omitzero"`
-	// Destination protects the table against a fleet that would publish its rows elsewhere.
+	// Destination guards against publishing the table to another cluster or topic by accident.
 	Destination Destination `json:"destination,omitzero"`
-	// LeaseDurationSeconds is how long a claim holds. 5 to 3600. Default: 30.
+	// LeaseDurationSeconds is how long a claim is valid, from 5 to 3600. Default: 30.
 	LeaseDurationSeconds int `json:"leaseDurationSeconds,omitempty"`
-	// BatchSize is the most rows that a claim takes. 1 to 10000. Default: 500 in rows, 1000 by shard.
+	// BatchSize is the maximum number of rows per claim, from 1 to 10000. Default: 1000; 500 with
+	// claims in rows.
 	BatchSize int `json:"batchSize,omitempty"`
-	// MaxClaimSeconds is how long a claim is renewed at most. At least the lease, at most 7200.
-	// Default: 120, which is four leases.
+	// MaxClaimSeconds limits how long a claim is renewed. It must be between the lease and 7200.
+	// Default: 120 (four times the lease).
 	MaxClaimSeconds int `json:"maxClaimSeconds,omitempty"`
-	// MaxBytesInFlight bounds the payloads that a relay holds. 1048576 to 1073741824. Default:
-	// 33554432 (32 MiB).
+	// MaxBytesInFlight limits the payload bytes that a relay holds, from 1048576 to 1073741824.
+	// Default: 33554432 (32 MiB).
 	MaxBytesInFlight int64 `json:"maxBytesInFlight,omitempty"`
-	// MaxEventsPerSecond is the rate limit of all relays of the table together. Give each the same
-	// value. 1 to 10000000; 0 is no limit. Default: no limit.
+	// MaxEventsPerSecond is the rate limit for all relays of the table together, so give them all the
+	// same value. The range is 1 to 10000000, or 0 for no limit. Default: no limit.
 	MaxEventsPerSecond int `json:"maxEventsPerSecond,omitempty"`
 
-	// Database says how to reach PostgreSQL. Write uriFile, or host, name, usernameFile and
-	// passwordFile. Default: required.
+	// Database configures the PostgreSQL connection. Set either uriFile, or host, name, usernameFile
+	// and passwordFile. Default: required.
 	Database Database `json:"database"`
-	// Kafka says how to reach the brokers. Default: required.
+	// Kafka configures the Kafka connection. Default: required.
 	Kafka Kafka `json:"kafka"`
-	// Mapping describes the table: a preset, and what differs from it.
+	// Mapping describes the table, as a preset with overrides.
 	Mapping Mapping `json:"mapping,omitzero"`
-	// SchemaRegistry sends values in Confluent's wire format, with their registered schema. Default:
-	// payloads are sent unchanged.
+	// SchemaRegistry enables Confluent's wire format for values, with their registered schema.
+	// Default: payloads are sent unchanged.
 	SchemaRegistry *SchemaRegistry `json:"schemaRegistry,omitempty"`
-	// Encoding writes keys and values as a converter of Kafka Connect does.
+	// Encoding writes keys and values the way a Kafka Connect converter does.
 	Encoding Encoding `json:"encoding,omitzero"`
-	// CloudEvents adds the headers of CloudEvents in binary mode. Default: none.
+	// CloudEvents adds CloudEvents headers in binary mode. Default: none.
 	CloudEvents *CloudEvents `json:"cloudEvents,omitempty"`
-	// Tracing takes trace contexts from a column, and exports spans. Default: neither.
+	// Tracing reads trace contexts from a column, and exports spans. Default: off.
 	Tracing *Tracing `json:"tracing,omitempty"`
-	// Delivery is ExactlyOnce to keep a journal, so that a crash causes no duplicates. Only by shard.
-	// Default: AtLeastOnce.
+	// Delivery is the delivery guarantee. ExactlyOnce keeps a journal so that a crash causes no
+	// duplicates, and requires claims by shard. Default: AtLeastOnce.
 	Delivery Delivery `json:"delivery,omitempty"`
-	// Ordering says in which order events are published.
+	// Ordering configures the order in which events are published.
 	Ordering Ordering `json:"ordering,omitzero"`
-	// Priority lets urgent events go first. Only in rows, and not with ordering by key.
+	// Priority publishes urgent events first. It requires claims in rows, and cannot be combined with
+	// ordering by key.
 	Priority Priority `json:"priority,omitzero"`
-	// Retry applies when the broker refuses one record. The event becomes FAILED when attempts and age
-	// are both used up.
+	// Retry applies when the broker refuses a record. The event becomes FAILED once it has reached
+	// both maxAttempts and maxAgeSeconds.
 	Retry Retry `json:"retry,omitzero"`
-	// Retention says what becomes of published rows.
+	// Retention configures the deletion of published rows.
 	Retention Retention `json:"retention,omitzero"`
-	// WakeUp says how a relay learns of new rows.
+	// WakeUp configures how a relay detects new rows.
 	WakeUp WakeUp `json:"wakeUp,omitzero"`
 
 	hash string
@@ -91,10 +91,10 @@ type Settings struct {
 
 // TopicFrom says where a row's own topic is: one of its fields.
 type TopicFrom struct {
-	// Column holds the topic. A row with NULL goes to the default topic.
+	// Column is the column with the topic. Rows with NULL go to the default topic.
 	Column string `json:"column,omitempty"`
-	// Template is a topic in which {column} stands for the row's value of that column. Without a
-	// column, all rows go to that topic.
+	// Template is a topic name in which each {column} is replaced by the row's value. A template
+	// without placeholders sends all rows to one topic.
 	Template string `json:"template,omitempty"`
 }
 
@@ -107,16 +107,17 @@ type Table struct {
 // Retry says what happens after a refusal of the record itself. An event is
 // FAILED when attempts and age are both used up.
 type Retry struct {
-	// MaxAttempts is how often an event is tried before it can become FAILED. 1 to 1000. Default: 10.
+	// MaxAttempts is the number of attempts after which an event can become FAILED, from 1 to 1000.
+	// Default: 10.
 	MaxAttempts int `json:"maxAttempts,omitempty"`
-	// BackoffSeconds is the wait after the first refusal. It doubles with each further one. 1 to
-	// 86400. Default: 5.
+	// BackoffSeconds is the delay after the first refusal, which doubles with each attempt. The range
+	// is 1 to 86400. Default: 5.
 	BackoffSeconds int `json:"backoffSeconds,omitempty"`
-	// MaxBackoffSeconds is the longest wait, at least backoffSeconds. 1 to 86400. Default: 300, or
-	// backoffSeconds if that is more.
+	// MaxBackoffSeconds caps the delay, and must be at least backoffSeconds. The range is 1 to 86400.
+	// Default: 300, or backoffSeconds if that is larger.
 	MaxBackoffSeconds int `json:"maxBackoffSeconds,omitempty"`
-	// MaxAgeSeconds is how old an event must be to become FAILED. With 0, attempts alone decide. 0 to
-	// 31536000. Default: 86400.
+	// MaxAgeSeconds is how old an event must be to become FAILED, from 0 to 31536000. With 0, only
+	// attempts count. Default: 86400.
 	MaxAgeSeconds *int `json:"maxAgeSeconds,omitempty"`
 }
 

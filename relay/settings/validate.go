@@ -159,7 +159,7 @@ func (p *problems) behaviour(s Settings, m TableMapping) {
 	oneOf(p, "wakeUp.mode", s.WakeUp.Mode, WakeUpAuto, WakeUpPoll, WakeUpNotify)
 	if s.WakeUp.Mode == WakeUpNotify {
 		p.identifier("wakeUp.channel", s.WakeUp.Channel)
-		p.check(s.Database.Pooling != PoolingTransaction, "wakeUp.mode", "Notify contradicts database.pooling Transaction: such a pooler passes no notifications on")
+		p.check(s.Database.Pooling != PoolingTransaction, "wakeUp.mode", "Notify contradicts database.pooling Transaction: such a pooler does not forward notifications")
 	} else {
 		p.check(s.WakeUp.Channel == "", "wakeUp.channel", "is only for wakeUp.mode Notify")
 	}
@@ -189,7 +189,7 @@ func (p *problems) retention(s Settings) {
 		between(p, "retention.sentSeconds", r.SentSeconds, 60, 31536000)
 	}
 	p.check(len(r.Statuses) > 0 || s.Mapping.ByShard() || s.Mapping.Preset != PresetStatusCodes, "retention.statuses",
-		"is required with preset StatusCodes: what is SENT (2) there is not consumed yet; write [\"4\"] to delete what is")
+		"is required with preset StatusCodes: SENT (2) rows are not consumed yet; write [\"4\"] to delete consumed rows")
 	p.deletable(r.Statuses)
 }
 

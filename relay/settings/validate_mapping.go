@@ -114,7 +114,7 @@ func (p *problems) topics(s Settings) {
 		p.template("topicFrom.template", from.Template)
 	}
 	named := from.Template != "" || from.Column == "" && s.Mapping.Preset == PresetDebezium
-	p.check(s.Topic != "" || named, "topic", "is required: it is where events go that name no topic of their own")
+	p.check(s.Topic != "" || named, "topic", "is required: it receives the events that have no topic of their own")
 }
 
 // template is text of a topic's characters and {column}.

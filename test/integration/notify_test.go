@@ -145,5 +145,5 @@ func TestNotificationsThroughAPoolerAreRefused(t *testing.T) {
 	f.Settings.Database.Pooling = settings.PoolingTransaction
 	r := f.start()
 	require.Equal(t, 1, r.awaitExit())
-	require.Contains(t, r.log(), "such a pooler passes no notifications on")
+	require.Contains(t, r.log(), "such a pooler does not forward notifications")
 }

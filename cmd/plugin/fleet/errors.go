@@ -32,7 +32,7 @@ func (c *Cluster) Explain(err error) error {
 		return explain("interrupted")
 	}
 	if transport, ok := errors.AsType[*url.Error](err); ok {
-		return explain("the cluster cannot be reached, or the login to it failed: %v", transport.Err)
+		return explain("the cluster cannot be reached, or the login failed: %v", transport.Err)
 	}
 	switch {
 	case apierrors.IsUnauthorized(err):

@@ -34,7 +34,7 @@ func TestOnlyTheStartOfAnAnswerHasATimeout(t *testing.T) {
 		return io.ReadAll(response.Body)
 	}
 	_, err := get("/hang")
-	require.EqualError(t, new(Cluster).Explain(err), "the cluster cannot be reached, or the login to it failed: no answer within 2s")
+	require.EqualError(t, new(Cluster).Explain(err), "the cluster cannot be reached, or the login failed: no answer within 2s")
 	body, err := get("/watch")
 	require.NoError(t, err)
 	assert.Equal(t, "late event", string(body))

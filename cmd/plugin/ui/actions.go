@@ -57,7 +57,7 @@ func (s *Server) answer(act action) http.Handler {
 	})
 }
 
-var errAnotherFleet = errors.New("this name now belongs to another fleet than the page has shown: reload the page")
+var errAnotherFleet = errors.New("this fleet was recreated after the page was loaded: reload the page")
 
 // onShownFleet protects a tab that has outlived its fleet, or the command, whose port may now serve
 // another cluster.

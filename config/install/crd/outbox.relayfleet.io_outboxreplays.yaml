@@ -356,9 +356,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          OutboxReplay requeues or discards FAILED rows of one outbox, or marks waiting rows as FAILED, and records the requester and reason
-          in an audit table. Without spec.execute it is a dry run. The name has at most 50
-          characters and no dot.
+          OutboxReplay requeues or discards the FAILED rows of one outbox, or marks waiting rows as
+          FAILED, and records the requester and the reason in an audit table. Without spec.execute
+          it is a dry run. Its name can have at most 50 characters and no dot.
         properties:
           apiVersion:
             description: |-
@@ -379,23 +379,23 @@ spec:
             type: object
           spec:
             description: |-
-              spec describes the replay. Only execute, suspend, rowsPerSecond and
-              activeDeadlineSeconds can change. The namespace, the name and the other fields
-              identify the replay: applying the same object again, even in a rebuilt cluster,
-              replays no row twice.
+              spec describes the replay. You can change only execute, suspend, rowsPerSecond and
+              activeDeadlineSeconds. The other fields identify the replay, together with its namespace
+              and name, so applying the same object again never replays a row twice, even in a rebuilt
+              cluster.
             properties:
               activeDeadlineSeconds:
                 description: |-
-                  activeDeadlineSeconds limits the run time. Rows already replayed are not rolled
-                  back. A change applies immediately. Default: 86400.
+                  activeDeadlineSeconds limits the run time, without rolling back rows already replayed. A
+                  change applies immediately. Default: 86400.
                 format: int64
                 maximum: 604800
                 minimum: 60
                 type: integer
               discard:
                 description: |-
-                  discard gives the rows up instead of requeueing them: they move into the audit table
-                  and are never published, and the later events of their keys follow. Default: false.
+                  discard moves the rows to the audit table instead of requeueing them. They are never
+                  published, and no longer block later events. Default: false.
                 type: boolean
               execute:
                 description: |-
@@ -404,9 +404,8 @@ spec:
                 type: boolean
               markFailed:
                 description: |-
-                  markFailed selects rows that wait for publication instead of FAILED rows, and makes them
-                  FAILED, so that they can be listed, corrected and discarded. It needs selection.topics.
-                  Default: false.
+                  markFailed selects waiting rows and marks them as FAILED, so that you can list, correct or
+                  discard them. Requires selection.topics. Default: false.
                 type: boolean
               reason:
                 description: reason explains why the replay is needed. It is stored
@@ -432,8 +431,8 @@ spec:
                 type: object
               republish:
                 description: |-
-                  republish selects SENT rows instead of FAILED rows, and so publishes them again.
-                  Default: false.
+                  republish selects SENT rows instead of FAILED ones, and publishes them again. Default:
+                  false.
                 type: boolean
               requestedBy:
                 description: |-
@@ -463,9 +462,9 @@ spec:
                     type: string
                   failedBefore:
                     description: |-
-                      failedBefore selects rows that became FAILED (SENT, with republish) before this time
-                      by the database's clock, such as 2026-12-01T10:00:00Z. It excludes failures that
-                      occur after you review the dry run. Either failedBefore or until is required.
+                      failedBefore selects rows that became FAILED (or SENT, with republish) before this time on
+                      the database's clock, such as 2026-12-01T10:00:00Z. It keeps out failures that occur after
+                      you review the dry run. Set this or until.
                     format: date-time
                     type: string
                     x-kubernetes-validations:
@@ -500,9 +499,8 @@ spec:
                     minimum: 1
                     type: integer
                   since:
-                    description: |-
-                      since is the start of the range of time that until ends, and belongs to it. Default:
-                      any time.
+                    description: 'since is the inclusive start of the time range that
+                      ends at until. Default: any time.'
                     format: date-time
                     type: string
                     x-kubernetes-validations:
@@ -510,8 +508,8 @@ spec:
                       rule: self.getFullYear() >= 0
                   topics:
                     description: |-
-                      topics selects rows by the topic of their event. The fleet's topic includes the rows
-                      that name none. Default: all topics.
+                      topics selects rows by topic. Rows without a topic of their own count as the fleet's
+                      topic. Default: all topics.
                     items:
                       maxLength: 500
                       minLength: 1
@@ -522,9 +520,8 @@ spec:
                     x-kubernetes-list-type: set
                   until:
                     description: |-
-                      until selects rows that became FAILED (SENT, with republish; were created, with
-                      markFailed) before this time. It takes the place of failedBefore, and is required with
-                      topics or since.
+                      until selects rows that became FAILED (SENT with republish, or were created with
+                      markFailed) before this time. Use it instead of failedBefore when you set topics or since.
                     format: date-time
                     type: string
                     x-kubernetes-validations:
@@ -574,8 +571,8 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: status is the progress of the replay. An absent value is
-              unknown, not zero.
+            description: status is the progress of the replay. A missing value means
+              unknown rather than zero.
             properties:
               conditions:
                 description: |-
@@ -641,13 +638,13 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               discarded:
-                description: discarded takes the place of replayed with spec.discard.
+                description: discarded is the number of rows discarded, with spec.discard.
                 format: int64
                 type: integer
               failedAgain:
                 description: |-
-                  failedAgain is the number of requeued rows that were FAILED when the replay ended. A
-                  replay follows its rows for up to 30 seconds.
+                  failedAgain is the number of requeued rows that were FAILED again when the replay ended.
+                  It watches them for up to 30 seconds.
                 format: int64
                 type: integer
               finishedAt:
@@ -656,7 +653,7 @@ spec:
                 format: date-time
                 type: string
               marked:
-                description: marked takes the place of replayed with spec.markFailed.
+                description: marked is the number of rows marked as FAILED, with spec.markFailed.
                 format: int64
                 type: integer
               observedGeneration:

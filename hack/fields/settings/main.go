@@ -116,7 +116,7 @@ func describe(field *ast.Field) (description, fallback string) {
 		text = strings.TrimPrefix(text, prefix)
 	}
 	description, fallback, _ = strings.Cut(text, " Default: ")
-	return description, strings.TrimSuffix(fallback, ".")
+	return strings.ToUpper(description[:1]) + description[1:], strings.TrimSuffix(fallback, ".")
 }
 
 func (s source) describeType(goType string) string {

@@ -191,7 +191,7 @@ func (m protoMessage) check(payload []byte) (unknown error) {
 		case !isKnown && !m.isOpen && unknown == nil:
 			unknown = membersError{fmt.Errorf("field number %d is not in message %s", number, m.name)}
 		case isKnown && !slices.Contains(f.wireTypes, wireType):
-			return fmt.Errorf("field %q has another type than in message %s", f.name, m.name)
+			return fmt.Errorf("field %q has a different type in message %s", f.name, m.name)
 		}
 		payload = rest
 	}

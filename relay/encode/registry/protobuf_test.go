@@ -33,7 +33,7 @@ func TestProtobufSubjectMayBeADescriptor(t *testing.T) {
 		require.Equal(t, "\x02\x02"+string(payload), string(body))
 	}
 	_, err = appendBody(nil, []byte("\x10\x01"), "Value")
-	require.ErrorContains(t, err, `field "number_value" has another type`)
+	require.ErrorContains(t, err, `field "number_value" has a different type`)
 	_, err = appendBody(nil, []byte("\x10\x01"), "")
 	require.ErrorContains(t, err, "field number 2 is not in message Struct")
 	_, err = compileProtobuf("AAAA")

@@ -159,7 +159,7 @@ func (g *Guard) judgeAll(records []record, own record, knowsCluster bool) (err e
 			g.status.Refusal = refusal.Refusal
 			return &problem.Problem{Code: problem.DestinationProtected, Err: refusal}
 		case v != ofThisFleet && !knowsCluster:
-			err = &problem.Problem{Code: problem.Unchecked, Err: errors.New("the broker has not named its cluster yet")}
+			err = &problem.Problem{Code: problem.Unchecked, Err: errors.New("the broker has not reported its cluster id yet")}
 		}
 	}
 	return err

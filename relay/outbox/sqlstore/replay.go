@@ -55,7 +55,7 @@ type RowKey struct {
 }
 
 // ErrNoFailed says that the table has no FAILED status, without which it has no audit table either.
-var ErrNoFailed = errors.New("the table knows no FAILED status, which a replay, republish, discard or mark needs: map statuses.failed to a status of its own")
+var ErrNoFailed = errors.New("the table has no FAILED status, which a replay, republish, discard or mark needs: map statuses.failed to a status of its own")
 
 // Begin checks that the replay can run, and returns how many rows it has done already. If a
 // precondition is not met, the error is ErrNoFailed, or a *problem.Problem with AuditTableMissing,
@@ -82,7 +82,7 @@ func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replaySt
 	case len(found) == 0 || !found[0].Exists:
 		s.forget(stmts.Statements) // The next try looks for the table in both schemas again.
 		return &problem.Problem{Code: problem.AuditTableMissing, Err: fmt.Errorf(
-			"there is no table %s, which records what was replayed: `relayfleet schema apply` makes it", audit.SQL())}
+			"there is no table %s, which records what was replayed: `relayfleet schema apply` creates it", audit.SQL())}
 	case !found[0].Usable:
 		return &problem.Problem{Code: problem.AuditTableMissing, Err: fmt.Errorf(
 			"the role lacks SELECT or INSERT on table %s, which records what was replayed: `relayfleet schema apply --role` grants it", audit.SQL())}
@@ -93,7 +93,7 @@ func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replaySt
 		return &problem.Problem{Code: problem.DiscardRefused, Details: []string{problem.DetailDelete}, Err: fmt.Errorf(
 			"a discard deletes the row, and the role lacks that right: grant it DELETE on table %s", s.config.Table.SQL())}
 	case found[0].TooEarly:
-		return &problem.Problem{Code: problem.TooEarly, Err: errors.New("the end of the selection is still to come by the database's clock")}
+		return &problem.Problem{Code: problem.TooEarly, Err: errors.New("the end of the selection is in the future by the database's clock")}
 	}
 	return nil
 }

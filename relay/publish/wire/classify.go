@@ -117,7 +117,7 @@ var errorCodes = map[sarama.KError]Classification{
 	sarama.ErrInvalidTxnState: {Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true},
 	errTransactionAbortable: {
 		Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true,
-		Reason: "the broker takes the producer id for that of a transaction",
+		Reason: "the broker treats the producer id as transactional",
 	},
 
 	// The topic is missing, or the broker does not know it yet. These codes follow an append only

@@ -48,7 +48,7 @@ func adviseMissing(f facts.Facts, found Finding) Finding {
 			optional = append(optional, outbox.SettingOf(mapped.Role)+`: ""`)
 		}
 		if similar := similarColumn(f, mapped.Column); similar != "" {
-			advice = append(advice, fmt.Sprintf("the table has %s: set %s to it if it is meant", quoted(similar), outbox.SettingOf(mapped.Role)))
+			advice = append(advice, fmt.Sprintf("the table has %s: set %s to it if that is the right column", quoted(similar), outbox.SettingOf(mapped.Role)))
 		}
 	}
 	if len(required) > 0 {

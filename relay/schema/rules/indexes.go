@@ -43,7 +43,7 @@ func indexFinding(f facts.Facts, wanted sqlstore.Index, statements []string) Fin
 		found.Advice = "drop and recreate it; writers are not blocked"
 	default:
 		found.Code = problem.IndexDifferent
-		found.Message = fmt.Sprintf("index %s, for %s, has other keys or another predicate than the statements rely on", name, wanted.Serves)
+		found.Message = fmt.Sprintf("index %s, for %s, does not have the keys or the predicate that the statements need", name, wanted.Serves)
 		found.Advice = "create the right one, and drop the other unless something else uses it; writers are not blocked"
 		found.additive = len(f.Planned) > 0 || f.IsUnnumbered() // Unless the mapping has changed, the difference may be deliberate.
 	}

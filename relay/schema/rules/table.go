@@ -89,7 +89,7 @@ func ChildTables(f facts.Facts) []Finding {
 	found := Finding{
 		Code: problem.ChildTables, Severity: Warning,
 		Message: "rows of tables that inherit from the table are not published: " + list(f.Relation.Children),
-		Advice:  "nothing is to be done if they hold copies; if they are partitions that receive the events, map columns.partitionKey",
+		Advice:  "no action is needed if they hold copies; if they are partitions that receive the events, map columns.partitionKey",
 	}
 	if f.Mapping.PartitionKey != "" {
 		found.Message = "columns.partitionKey is mapped, so rows of tables that inherit from the table are published too: " + list(f.Relation.Children)

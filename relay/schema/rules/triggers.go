@@ -142,7 +142,7 @@ func RelaysPoll(f facts.Facts) []Finding {
 	case !f.Use.WakeTrigger:
 		return nil
 	case f.Use.Pooling == settings.PoolingTransaction:
-		cause = "database.pooling is Transaction, and such a pooler passes no notifications on"
+		cause = "database.pooling is Transaction, and such a pooler does not forward notifications"
 		found.Advice = "for a lower latency, connect the relays directly or through a pooler in session mode"
 	case trigger.PreparedTransactions:
 		cause = "max_prepared_transactions is above 0, and a transaction that has notified cannot be prepared"

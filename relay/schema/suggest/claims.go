@@ -145,7 +145,7 @@ func (g *guesser) guessRetention(s state) {
 	}
 	g.add(Entry{
 		Key: "retention.policy", Value: string(settings.RetentionDelete),
-		Why: "The table looks like a queue whose reader deletes rows. Relays take that reader's place. Keep keeps published rows.",
+		Why: "The table looks like a queue whose reader deletes rows. Relays take that reader's place. Set Keep to retain published rows.",
 	})
 	if s.inRows() {
 		g.add(Entry{Key: "retention.sentSeconds", Value: "60", Why: "The shortest time that claims in rows allow."})

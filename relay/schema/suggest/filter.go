@@ -14,13 +14,13 @@ func (g *guesser) guessFilter() {
 	filter := func(values string) string { return fmt.Sprintf("{column: %s, values: [%s]}", scalar(c.Name), values) }
 	values := knownValues(c)
 	if len(values) == 1 {
-		g.add(Entry{Key: "mapping.filter", Value: filter(scalar(values[0])), Why: "The column seems to say for whom a row is meant, and this is the only value " +
+		g.add(Entry{Key: "mapping.filter", Value: filter(scalar(values[0])), Why: "The column seems to name each row's recipient, and this is the only value " +
 			"found. Rows with another value are left alone and not published. Remove this line to serve all rows."})
 		return
 	}
 	e := Entry{
 		Key: "mapping.filter", Value: filter(""), Kind: Question, assumed: filter("unknown"),
-		Why: "The column seems to say for whom a row is meant. Which values belong in Kafka? Relays leave the other rows alone. Remove this line to serve all rows.",
+		Why: "The column seems to name each row's recipient. Which values belong in Kafka? Relays leave the other rows alone. Remove this line to serve all rows.",
 	}
 	if len(values) > 0 {
 		e.Why += " Found: " + valueList(values) + "."

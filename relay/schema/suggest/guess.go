@@ -134,7 +134,7 @@ func (g *guesser) addColumnSQL(ownName, definition string) string {
 
 func (g *guesser) addNotes(s state) {
 	if g.table.sampledRows() == 0 {
-		g.note("The table shows no rows, so these guesses rest on its definition alone. Suggest again once it has some.")
+		g.note("The table shows no rows, so these guesses are based on its definition alone. Suggest again once it has some.")
 	}
 	if g.isDebezium() && s.status == nil && s.mark == nil {
 		g.note("The application must keep its rows: relays never see a row that is deleted in the inserting transaction, " +

@@ -90,7 +90,7 @@ func (g *guesser) requireUniqueID() *Column {
 func (g *guesser) guessSequence(id *Column) {
 	isRising := func(c *Column) bool { return c.Rising && c.NotNull && c.isInteger() }
 	if !isRising(id) {
-		g.mapOrAdd("sequence", g.take(g.free(isRising)), "seq", "A number that rises with every insert; the id is not known to.")
+		g.mapOrAdd("sequence", g.take(g.free(isRising)), "seq", "A number that rises with every insert; the id may not.")
 	} else if g.isDebezium() {
 		g.mapColumn("sequence", id, "It rises with every insert.")
 	}

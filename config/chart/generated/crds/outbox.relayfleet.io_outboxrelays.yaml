@@ -3301,9 +3301,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL outbox
-          table to Kafka. The name has at most 50 characters and no dot, because pods and
-          labels are named after it.
+          OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL outbox table to
+          Kafka. Its name can have at most 50 characters and no dot, because pods and labels are
+          named after it.
         properties:
           apiVersion:
             description: |-
@@ -3324,32 +3324,31 @@ spec:
             type: object
           spec:
             description: |-
-              spec is the desired state. The operator never writes it, and every field can be
-              changed.
+              spec is the desired state. You can change every field, and the operator never writes to
+              it.
 
-              Changes to scaling, replicas, suspend, backlog, provision, podMonitor and
-              networkPolicy restart no relay.
-              Any other change starts a rolling update, which removes an old relay only after a new
-              one is ready. After a change to delivery, to ordering, or to the mapping
-              that claims use, the new relays become ready but claim only after the last old relay
-              has stopped.
+              Changes to scaling, replicas, suspend, backlog, provision, podMonitor and networkPolicy
+              take effect without a restart. Any other change starts a rolling update, which removes an
+              old relay only after a new one is ready. If you change the delivery, the ordering or the
+              mapping that claims use, the new relays become ready but do not claim rows until the last
+              old one has stopped.
 
-              The API server accepts fields that contradict mapping or its preset. The fleet is then
-              Stalled with SettingsInvalid, and running relays keep their previous settings.
-              "relayfleet validate" finds such a mistake beforehand.
+              The API server accepts fields that contradict the mapping or its preset. The fleet then
+              becomes Stalled with the reason SettingsInvalid, and running relays keep their previous
+              settings. Run "relayfleet validate" to catch such mistakes beforehand.
 
-              Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays
-              start, report it and continue when it appears. Relays test changed content on a
-              separate connection and use it within two minutes, without a restart. Invalid or
-              deleted content does not affect running relays. To replace an immutable Secret or
-              ConfigMap, use a new name, because Kubernetes keeps serving the old content to pods.
+              Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays report
+              that and wait for it. When its content changes, they test it on a separate connection and
+              switch to it within two minutes, without a restart. Invalid or deleted content does not
+              affect running relays. To replace an immutable Secret or ConfigMap, use a new name,
+              because Kubernetes keeps serving the old content to pods.
 
               The length of PostgreSQL names and status values is counted in bytes.
             properties:
               backlog:
                 description: |-
-                  backlog sets the thresholds of condition BacklogOverLimit. They do not affect
-                  scaling. A change applies with the next relay report.
+                  backlog sets the thresholds of the BacklogOverLimit condition, which do not affect
+                  scaling. A change applies when the relays next report.
                 properties:
                   limitBytes:
                     description: |-
@@ -3361,7 +3360,7 @@ spec:
                     type: integer
                   limitRows:
                     description: |-
-                      limitRows is the threshold for eligible plus blocked rows. From 10000 on, it is
+                      limitRows is the threshold for eligible plus blocked rows. A value of 10000 or more is
                       compared with status.backlog.estimatedRows. Default: no limit.
                     format: int64
                     maximum: 1000000000000
@@ -3369,19 +3368,18 @@ spec:
                     type: integer
                 type: object
               batchSize:
-                description: |-
-                  batchSize is the maximum number of rows per claim. Default: 500; 1000 with claims by
-                  shard.
+                description: 'batchSize is the maximum number of rows per claim. Default:
+                  1000; 500 with claims in rows.'
                 format: int32
                 maximum: 10000
                 minimum: 1
                 type: integer
               cloudEvents:
-                description: 'cloudEvents adds the headers of CloudEvents in binary
-                  mode. Default: none.'
+                description: 'cloudEvents adds CloudEvents headers in binary mode.
+                  Default: none.'
                 properties:
                   source:
-                    description: 'source is the attribute source: a URI or a relative
+                    description: 'source is the source attribute: a URI or a relative
                       reference, such as /shop/orders.'
                     maxLength: 500
                     minLength: 1
@@ -3391,12 +3389,12 @@ spec:
                         with %20 for a space
                       rule: self.matches('^([a-zA-Z][a-zA-Z0-9+.-]*:|[-a-zA-Z0-9._~!$&()*+,;=@]*(/|$))([-a-zA-Z0-9._~!$&()*+,;=@:/?#]|%[0-9a-fA-F]{2})*$')
                   typeFrom:
-                    description: typeFrom provides the attribute type. An event without
-                      a type is FAILED.
+                    description: typeFrom provides the type attribute. An event without
+                      a type becomes FAILED.
                     properties:
                       column:
-                        description: 'column contains the text: text, uuid, a number
-                          or an enum.'
+                        description: 'column is the column to read it from: text,
+                          uuid, a number or an enum.'
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -3408,13 +3406,12 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       header:
-                        description: header is the name of the event's header that
-                          contains the text.
+                        description: header is the event header to read it from.
                         maxLength: 249
                         minLength: 1
                         type: string
                       value:
-                        description: value is a text that is the same for every event.
+                        description: value is a constant for all events.
                         maxLength: 249
                         minLength: 1
                         type: string
@@ -3429,9 +3426,9 @@ spec:
                 type: object
               commonMetadata:
                 description: |-
-                  commonMetadata adds labels and annotations to every object that the operator makes for
-                  the fleet and its replays, including pods. A change that reaches the pods replaces the
-                  relays. Default: none; those of the resource itself are never copied.
+                  commonMetadata adds labels and annotations to every object that the operator creates for
+                  the fleet and its replays, including pods. A change that affects the pods replaces the
+                  relays. The OutboxRelay's own metadata is never copied. Default: none.
                 properties:
                   annotations:
                     additionalProperties:
@@ -3439,8 +3436,8 @@ spec:
                       maxLength: 4096
                       type: string
                     description: |-
-                      annotations are added to all children. pod.annotations take precedence. Those of the
-                      operator, of Deployments, of cloud identities, of AppArmor and of seccomp are not allowed.
+                      annotations are added to every object, but pod.annotations take precedence. Annotations
+                      for the operator, Deployments, cloud identities, AppArmor and seccomp are not allowed.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -3463,8 +3460,8 @@ spec:
                           ''_'' and ''.'''
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                     description: |-
-                      labels are added to all children. pod.labels and podMonitor.labels take precedence. The
-                      labels that the operator and Kubernetes set are reserved.
+                      labels are added to every object, but pod.labels and podMonitor.labels take precedence.
+                      Labels that the operator or Kubernetes sets are reserved.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -3481,8 +3478,8 @@ spec:
                 properties:
                   host:
                     description: |-
-                      host is the server's name or IP address, as an alternative to uriFrom. Requires
-                      name, one of username and usernameFrom, and one of passwordFrom and identity.
+                      host is the server's name or IP address, as an alternative to uriFrom. With it, you also
+                      need name, either username or usernameFrom, and either passwordFrom or identity.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -3492,13 +3489,13 @@ spec:
                       rule: self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')
                   identity:
                     description: |-
-                      identity logs in without a stored password, to a database of AWS, Azure or Google. It replaces
-                      passwordFrom, or the password of the URI. Requires TLS.
+                      identity logs in to a database on AWS, Azure or Google Cloud with the pod's identity,
+                      instead of passwordFrom or the password in the URI. Requires TLS.
                     properties:
                       aws:
                         description: |-
-                          aws signs each login with the IAM role that IRSA or EKS Pod Identity gives to the
-                          pod. Relays never use the node's role.
+                          aws signs each login with the IAM role that the pod gets from IRSA or EKS Pod Identity.
+                          The node's role is never used.
                         properties:
                           region:
                             description: region is the server's region, such as eu-central-1.
@@ -3513,8 +3510,8 @@ spec:
                         type: object
                       azure:
                         description: |-
-                          azure logs in to Azure Database for PostgreSQL with a token of Microsoft Entra. Only
-                          for the database, with tls.mode VerifyFull.
+                          azure logs in to Azure Database for PostgreSQL with a Microsoft Entra token. Only for the
+                          database, with tls.mode VerifyFull.
                         properties:
                           clientID:
                             description: clientID is the client ID of the managed
@@ -3547,16 +3544,15 @@ spec:
                         type: object
                       caFrom:
                         description: |-
-                          caFrom selects the trusted CA certificates for the endpoints of azure or google. Default:
-                          the image's CA bundle.
+                          caFrom selects the trusted CA certificates for the Azure or Google endpoints. Default: the
+                          image's CA bundle.
                         properties:
                           configMapKeyRef:
-                            description: |-
-                              configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
-                              configMapKeyRef.
+                            description: configMapKeyRef selects a key of a ConfigMap.
+                              Set this or secretKeyRef.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -3581,10 +3577,10 @@ spec:
                             type: object
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret. Set
-                              either secretKeyRef or configMapKeyRef.
+                              this or configMapKeyRef.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -3613,8 +3609,8 @@ spec:
                           rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       google:
                         description: |-
-                          google logs in to Cloud SQL or Managed Service for Apache Kafka with a token of a Google
-                          service account. It needs tls.mode VerifyFull, or for the database VerifyCA with tls.caFrom.
+                          google logs in to Cloud SQL or Managed Service for Apache Kafka as a Google service
+                          account. Requires tls.mode VerifyFull or, for the database, VerifyCA with tls.caFrom.
                         properties:
                           iamEndpoint:
                             description: |-
@@ -3641,8 +3637,8 @@ spec:
                               rule: self.matches('^identitynamespace:[a-z0-9.-]+[.]svc[.]id[.]goog:https://[a-zA-Z0-9./_:-]+$')
                                 || self.matches('^//iam[.]googleapis[.]com/projects/[0-9]+/locations/global/workloadIdentityPools/[a-z0-9-]+/providers/[a-z0-9-]+$')
                           serviceAccount:
-                            description: serviceAccount is the address of the Google
-                              service account.
+                            description: serviceAccount is the email address of the
+                              Google service account.
                             maxLength: 254
                             minLength: 1
                             type: string
@@ -3687,13 +3683,13 @@ spec:
                       rule: '!self.contains(''\u0000'')'
                   passwordFrom:
                     description: passwordFrom selects the role's password. Requires
-                      host. Reloaded without a restart.
+                      host.
                     properties:
                       secretKeyRef:
                         description: secretKeyRef selects a key of a Secret.
                         properties:
                           key:
-                            description: key is the key in the object's data.
+                            description: key is the key in its data.
                             maxLength: 253
                             minLength: 1
                             type: string
@@ -3722,8 +3718,8 @@ spec:
                   pooling:
                     description: |-
                       pooling is Session if a connection keeps its server session, or Transaction behind a
-                      transaction pooler. With Transaction, the rule of one fleet per table is not
-                      enforced. Claims by shard need Session. Default: Session.
+                      pooler in transaction mode. Claims by shard need Session. With Transaction, nothing
+                      prevents two fleets from using the same table. Default: Session.
                     enum:
                     - Session
                     - Transaction
@@ -3745,12 +3741,11 @@ spec:
                           or VerifyCA. Default: the image's CA bundle.
                         properties:
                           configMapKeyRef:
-                            description: |-
-                              configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
-                              configMapKeyRef.
+                            description: configMapKeyRef selects a key of a ConfigMap.
+                              Set this or secretKeyRef.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -3775,10 +3770,10 @@ spec:
                             type: object
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret. Set
-                              either secretKeyRef or configMapKeyRef.
+                              this or configMapKeyRef.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -3807,15 +3802,15 @@ spec:
                           rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       clientCertificateFrom:
                         description: |-
-                          clientCertificateFrom selects the client certificate for mutual TLS. Not allowed
-                          with mode Disable. Reloaded without a restart.
+                          clientCertificateFrom selects the client certificate for mutual TLS. Not allowed with mode
+                          Disable.
                         properties:
                           secretRef:
                             description: secretRef selects the Secret with the certificate
                               and private key.
                             properties:
                               certificateKey:
-                                description: 'certificateKey is the Secret key of
+                                description: 'certificateKey is the key that holds
                                   the PEM certificate. Default: tls.crt.'
                                 maxLength: 253
                                 minLength: 1
@@ -3836,8 +3831,8 @@ spec:
                                     lower case letters, digits, ''-'' and ''.'''
                                   rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               privateKeyKey:
-                                description: 'privateKeyKey is the Secret key of the
-                                  PEM private key. Default: tls.key.'
+                                description: 'privateKeyKey is the key that holds
+                                  the PEM private key. Default: tls.key.'
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -3878,13 +3873,12 @@ spec:
                     description: |-
                       uriFrom selects a connection URI of the form
                       `postgresql://user:password@host:port/database`. Set either uriFrom or host.
-                      Reloaded without a restart.
                     properties:
                       secretKeyRef:
                         description: secretKeyRef selects a key of a Secret.
                         properties:
                           key:
-                            description: key is the key in the object's data.
+                            description: key is the key in its data.
                             maxLength: 253
                             minLength: 1
                             type: string
@@ -3925,13 +3919,12 @@ spec:
                       rule: '!self.contains(''\u0000'')'
                   usernameFrom:
                     description: usernameFrom selects the role name. Requires host.
-                      Reloaded without a restart.
                     properties:
                       secretKeyRef:
                         description: secretKeyRef selects a key of a Secret.
                         properties:
                           key:
-                            description: key is the key in the object's data.
+                            description: key is the key in its data.
                             maxLength: 253
                             minLength: 1
                             type: string
@@ -3994,36 +3987,35 @@ spec:
                 default:
                   protect: true
                 description: |-
-                  destination keeps the table from changing its Kafka cluster or topic by accident.
-                  Published rows are deleted, so a wrong topic is a loss.
+                  destination guards against publishing the table to another Kafka cluster or topic by
+                  accident. Because published rows are deleted, such a mistake would lose events.
                 properties:
                   protect:
                     default: true
                     description: |-
-                      protect records this resource, its Kafka cluster, topic and topicFrom in the table
-                      relayfleet_destination. A fleet with another destination then cannot take the table,
-                      also while this one is suspended. Once the fleet has published, provision creates no
-                      table or topic of a new name. Every fleet obeys a record, also without this field.
-                      Default: true; false in v1alpha1.
+                      protect records this resource and its Kafka cluster, topic and topicFrom in the
+                      relayfleet_destination table. A fleet with a different destination then cannot take over
+                      the outbox, even while this one is suspended. Once the fleet has published, provision
+                      refuses to create a table or topic with a new name. Fleets respect an existing record
+                      whatever this field says. Default: true.
                     type: boolean
                   replaces:
                     description: |-
-                      replaces names what this fleet replaces on purpose: the destination that another
-                      fleet has recorded, or its own previous table or topic. The condition of a fleet that
-                      is refused says what to write. Default: nothing.
+                      replaces confirms an intended change by naming what this fleet replaces: the destination
+                      recorded by another fleet, or its own previous table or topic. If a fleet is refused, its
+                      condition tells you what to set here. Default: nothing.
                     properties:
                       clusterID:
-                        description: |-
-                          clusterID is the recorded id of the Kafka cluster. Default: that of this fleet's
-                          cluster.
+                        description: 'clusterID is the recorded id of the Kafka cluster.
+                          Default: this fleet''s cluster.'
                         maxLength: 255
                         minLength: 1
                         pattern: ^[ -~]*$
                         type: string
                       table:
                         description: |-
-                          table is the fleet's previous table, as "schema.table". It lets provision create a
-                          table of a new name.
+                          table is the fleet's previous table, as "schema.table". It allows provision to create a
+                          table with a new name.
                         maxLength: 127
                         minLength: 1
                         type: string
@@ -4038,12 +4030,12 @@ spec:
                           rule: self.matches('^[a-zA-Z0-9._-]+$') && self != '.' &&
                             self != '..'
                       topicFrom:
-                        description: 'topicFrom is the recorded source of a row''s
-                          own topic. Default: this fleet''s own.'
+                        description: 'topicFrom is the recorded topicFrom. Default:
+                          this fleet''s own.'
                         properties:
                           column:
                             description: |-
-                              column contains the topic. Rows with NULL go to spec.topic. Set either column or
+                              column is the column with the topic. Rows with NULL go to spec.topic. Set this or
                               template.
                             maxLength: 63
                             minLength: 1
@@ -4058,8 +4050,8 @@ spec:
                               rule: '!self.contains(''\u0000'')'
                           template:
                             description: |-
-                              template is a topic name in which each {column} is replaced by the row's value.
-                              Without a column, all rows go to that topic. Set either column or template.
+                              template is a topic name in which each {column} is replaced by the row's value. A template
+                              without placeholders sends all rows to one topic. Set this or column.
                             maxLength: 249
                             minLength: 1
                             type: string
@@ -4080,15 +4072,15 @@ spec:
                 type: object
               encoding:
                 description: |-
-                  encoding writes keys and values as a converter of Kafka Connect does behind Debezium's
-                  outbox event router. Default: keys are sent unchanged, and values as schemaRegistry says.
+                  encoding writes keys and values the way a Kafka Connect converter does behind Debezium's
+                  outbox event router. Default: keys are sent unchanged, and values follow schemaRegistry.
                 properties:
                   key:
                     description: |-
                       key is Plain (StringConverter), JSON or JSONWithSchema (JsonConverter without and with
-                      schemas), or Avro (version 1 of the subject TOPIC-key, unless schemaRegistry.versions
-                      pins another). A change moves keys to other partitions. Default: as Plain, with a
-                      warning if the registry has a key subject.
+                      schemas), or Avro (version 1 of the subject TOPIC-key, unless schemaRegistry.versions pins
+                      another). Changing it moves keys to other partitions. Default: like Plain, with a warning
+                      if the registry has a key subject.
                     enum:
                     - Plain
                     - JSON
@@ -4097,9 +4089,10 @@ spec:
                     type: string
                   value:
                     description: |-
-                      value is Plain (unchanged, also with a registry), or the payload as one string:
-                      JSONString or JSONStringWithSchema (JsonConverter without and with schemas), or
-                      AvroString (subject TOPIC-value). Default: as Plain, or by schemaRegistry if that is set.
+                      value is Plain (unchanged, even with a registry), or sends the payload as one string:
+                      JSONString or JSONStringWithSchema (JsonConverter without and with schemas), or AvroString
+                      (subject TOPIC-value). Default: the registered schema with schemaRegistry, otherwise
+                      Plain.
                     enum:
                     - Plain
                     - JSONString
@@ -4109,9 +4102,8 @@ spec:
                 type: object
               image:
                 description: |-
-                  image pins the relay image. An image that does not support a field of this spec is
-                  reported as ImageTooOld. Default: the operator's image, which follows operator
-                  upgrades.
+                  image pins the relay image. If it does not support a field that you have set, the status
+                  reports ImageTooOld. Default: the operator's image, which follows operator upgrades.
                 maxLength: 500
                 minLength: 1
                 type: string
@@ -4136,9 +4128,9 @@ spec:
                               not empty
                             rule: self.matches('^[ -~]+$')
                         description: |-
-                          extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's
-                          logicalCluster and identityPoolId. Names consist of letters, values of at most 500
-                          printable ASCII characters.
+                          extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's logicalCluster
+                          and identityPoolId. Names can contain only letters, and values up to 500 printable ASCII
+                          characters.
                         maxProperties: 10
                         type: object
                         x-kubernetes-validations:
@@ -4147,13 +4139,13 @@ spec:
                           rule: self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')
                       identity:
                         description: |-
-                          identity logs in without a stored secret, to Amazon MSK or Google's Managed Kafka. Only for OAUTHBEARER, as an
-                          alternative to oauth.
+                          identity logs in to Amazon MSK or Google's Managed Kafka with the pod's identity. Only for
+                          OAUTHBEARER, as an alternative to oauth.
                         properties:
                           aws:
                             description: |-
-                              aws signs each login with the IAM role that IRSA or EKS Pod Identity gives to the
-                              pod. Relays never use the node's role.
+                              aws signs each login with the IAM role that the pod gets from IRSA or EKS Pod Identity.
+                              The node's role is never used.
                             properties:
                               region:
                                 description: region is the server's region, such as
@@ -4169,8 +4161,8 @@ spec:
                             type: object
                           azure:
                             description: |-
-                              azure logs in to Azure Database for PostgreSQL with a token of Microsoft Entra. Only
-                              for the database, with tls.mode VerifyFull.
+                              azure logs in to Azure Database for PostgreSQL with a Microsoft Entra token. Only for the
+                              database, with tls.mode VerifyFull.
                             properties:
                               clientID:
                                 description: clientID is the client ID of the managed
@@ -4204,16 +4196,15 @@ spec:
                             type: object
                           caFrom:
                             description: |-
-                              caFrom selects the trusted CA certificates for the endpoints of azure or google. Default:
-                              the image's CA bundle.
+                              caFrom selects the trusted CA certificates for the Azure or Google endpoints. Default: the
+                              image's CA bundle.
                             properties:
                               configMapKeyRef:
-                                description: |-
-                                  configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
-                                  configMapKeyRef.
+                                description: configMapKeyRef selects a key of a ConfigMap.
+                                  Set this or secretKeyRef.
                                 properties:
                                   key:
-                                    description: key is the key in the object's data.
+                                    description: key is the key in its data.
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -4239,10 +4230,10 @@ spec:
                                 type: object
                               secretKeyRef:
                                 description: secretKeyRef selects a key of a Secret.
-                                  Set either secretKeyRef or configMapKeyRef.
+                                  Set this or configMapKeyRef.
                                 properties:
                                   key:
-                                    description: key is the key in the object's data.
+                                    description: key is the key in its data.
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -4272,8 +4263,8 @@ spec:
                               rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                           google:
                             description: |-
-                              google logs in to Cloud SQL or Managed Service for Apache Kafka with a token of a Google
-                              service account. It needs tls.mode VerifyFull, or for the database VerifyCA with tls.caFrom.
+                              google logs in to Cloud SQL or Managed Service for Apache Kafka as a Google service
+                              account. Requires tls.mode VerifyFull or, for the database, VerifyCA with tls.caFrom.
                             properties:
                               iamEndpoint:
                                 description: |-
@@ -4300,8 +4291,8 @@ spec:
                                   rule: self.matches('^identitynamespace:[a-z0-9.-]+[.]svc[.]id[.]goog:https://[a-zA-Z0-9./_:-]+$')
                                     || self.matches('^//iam[.]googleapis[.]com/projects/[0-9]+/locations/global/workloadIdentityPools/[a-z0-9-]+/providers/[a-z0-9-]+$')
                               serviceAccount:
-                                description: serviceAccount is the address of the
-                                  Google service account.
+                                description: serviceAccount is the email address of
+                                  the Google service account.
                                 maxLength: 254
                                 minLength: 1
                                 type: string
@@ -4347,12 +4338,11 @@ spec:
                               image's CA bundle.
                             properties:
                               configMapKeyRef:
-                                description: |-
-                                  configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
-                                  configMapKeyRef.
+                                description: configMapKeyRef selects a key of a ConfigMap.
+                                  Set this or secretKeyRef.
                                 properties:
                                   key:
-                                    description: key is the key in the object's data.
+                                    description: key is the key in its data.
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -4378,10 +4368,10 @@ spec:
                                 type: object
                               secretKeyRef:
                                 description: secretKeyRef selects a key of a Secret.
-                                  Set either secretKeyRef or configMapKeyRef.
+                                  Set this or configMapKeyRef.
                                 properties:
                                   key:
-                                    description: key is the key in the object's data.
+                                    description: key is the key in its data.
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -4416,13 +4406,13 @@ spec:
                             type: string
                           clientSecretFrom:
                             description: clientSecretFrom selects the OAuth client
-                              secret. Reloaded without a restart.
+                              secret.
                             properties:
                               secretKeyRef:
                                 description: secretKeyRef selects a key of a Secret.
                                 properties:
                                   key:
-                                    description: key is the key in the object's data.
+                                    description: key is the key in its data.
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -4474,13 +4464,13 @@ spec:
                       passwordFrom:
                         description: |-
                           passwordFrom selects the password. Required with PLAIN and SCRAM, not allowed with
-                          OAUTHBEARER. Reloaded without a restart.
+                          OAUTHBEARER.
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -4508,14 +4498,14 @@ spec:
                         type: object
                       tokenFrom:
                         description: |-
-                          tokenFrom selects a bearer token that another program renews. Only for OAUTHBEARER,
-                          as an alternative to oauth. Reloaded without a restart.
+                          tokenFrom selects a bearer token that another program renews. Only for OAUTHBEARER, as an
+                          alternative to oauth.
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -4557,15 +4547,14 @@ spec:
                         minLength: 1
                         type: string
                       usernameFrom:
-                        description: |-
-                          usernameFrom selects the SASL user name, as an alternative to username. Reloaded
-                          without a restart.
+                        description: usernameFrom selects the SASL user name, as an
+                          alternative to username.
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -4627,8 +4616,8 @@ spec:
                     x-kubernetes-list-type: atomic
                   clientID:
                     description: |-
-                      clientID is the client.id of all connections to the brokers, in printable ASCII. Quotas
-                      and zone-aware brokers read it. Default: "relayfleet", a space and the pod's name.
+                      clientID is the client.id of all broker connections, in printable ASCII. It is used by
+                      quotas and zone-aware brokers. Default: "relayfleet", a space and the pod's name.
                     maxLength: 255
                     minLength: 1
                     pattern: ^[ -~]*$
@@ -4636,8 +4625,8 @@ spec:
                   compression:
                     default: None
                     description: |-
-                      compression is the codec for record batches. Azure Event Hubs gets uncompressed
-                      batches unless this is Gzip. Default: None; LZ4 in v1alpha1.
+                      compression is the codec for record batches. With Azure Event Hubs, any value but Gzip
+                      sends them uncompressed. Default: None.
                     enum:
                     - LZ4
                     - Zstd
@@ -4646,7 +4635,7 @@ spec:
                     type: string
                   tls:
                     description: |-
-                      tls enables TLS to the brokers. {} means VerifyFull with the image's CA bundle.
+                      tls enables TLS to the brokers. Set it to {} for VerifyFull with the image's CA bundle.
                       Default: no encryption.
                     properties:
                       caFrom:
@@ -4655,12 +4644,11 @@ spec:
                           or VerifyCA. Default: the image's CA bundle.
                         properties:
                           configMapKeyRef:
-                            description: |-
-                              configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
-                              configMapKeyRef.
+                            description: configMapKeyRef selects a key of a ConfigMap.
+                              Set this or secretKeyRef.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -4685,10 +4673,10 @@ spec:
                             type: object
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret. Set
-                              either secretKeyRef or configMapKeyRef.
+                              this or configMapKeyRef.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -4725,7 +4713,7 @@ spec:
                               and private key.
                             properties:
                               certificateKey:
-                                description: 'certificateKey is the Secret key of
+                                description: 'certificateKey is the key that holds
                                   the PEM certificate. Default: tls.crt.'
                                 maxLength: 253
                                 minLength: 1
@@ -4746,8 +4734,8 @@ spec:
                                     lower case letters, digits, ''-'' and ''.'''
                                   rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               privateKeyKey:
-                                description: 'privateKeyKey is the Secret key of the
-                                  PEM private key. Default: tls.key.'
+                                description: 'privateKeyKey is the key that holds
+                                  the PEM private key. Default: tls.key.'
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -4794,18 +4782,17 @@ spec:
                     == ''VerifyFull'''
               leaseDurationSeconds:
                 description: |-
-                  leaseDurationSeconds is how long a claim is valid. When it expires, another relay
-                  can publish the rows of a crashed relay. With claims by shard, it is how long a
-                  frozen or disconnected relay keeps its shards; a crashed process frees them at once.
-                  Default: 30.
+                  leaseDurationSeconds is how long a frozen or disconnected relay keeps its shards. A relay
+                  that crashes frees them at once. With claims in rows, it is how long a claim is valid
+                  before another relay can publish the rows. Default: 30.
                 format: int32
                 maximum: 3600
                 minimum: 5
                 type: integer
               logLevel:
                 description: |-
-                  logLevel is how much the relays log. Debug adds lines for each batch, without keys or
-                  payloads, which is a lot under load. A change replaces the relays. Default: Info.
+                  logLevel sets how much the relays log. Debug logs every batch, without keys or payloads,
+                  and is very verbose under load. Changing it replaces the relays. Default: Info.
                 enum:
                 - Info
                 - Debug
@@ -4813,25 +4800,23 @@ spec:
               mapping:
                 default:
                   preset: Queue
-                description: |-
-                  mapping describes the table's columns and status values. Default: preset Queue;
-                  preset Relayfleet in v1alpha1.
+                description: 'mapping describes the table''s columns and status values.
+                  Default: the Queue preset.'
                 properties:
                   columns:
                     description: |-
-                      columns overrides the preset's column names. Names are case-sensitive, and an empty
-                      name means that the table lacks the column. Relays write status, generation,
-                      claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError.
-                      These must differ from each other and from id, eventID, sequence, partitionKey, key,
-                      payload and createdAt. Claims by shard need attempts, nextAttemptAt, createdAt,
-                      sentAt, failedAt and lastError, named as in preset Queue unless they are set. A
-                      timestamp without a time zone is taken as UTC.
-                      Default: from the preset, for each column.
+                      columns overrides the preset's column names. Names are case-sensitive, and an empty one
+                      means that the table has no such column. Relays write to status, generation, claimToken,
+                      attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError, so these must differ
+                      from each other and from id, eventID, sequence, partitionKey, key, payload and createdAt.
+                      Claims by shard need attempts, nextAttemptAt, createdAt, sentAt, failedAt and lastError,
+                      which default to their names in the Queue preset. A timestamp without a time zone is read
+                      as UTC. Default: from the preset.
                     properties:
                       attempts:
                         description: |-
-                          attempts is incremented by each claim, or with claims by shard by each rejection:
-                          smallint, integer or bigint. Without this column, attempts are unlimited.
+                          attempts counts rejections, or claims if the table uses claims in rows: smallint, integer
+                          or bigint. Without this column, attempts are unlimited.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -4971,8 +4956,8 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       leaseUntil:
                         description: |-
-                          leaseUntil is when the claim expires: a timestamp. Only for claims in rows, which
-                          need it.
+                          leaseUntil is when the claim expires: a timestamp. Required with claims in rows, and not
+                          used otherwise.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -4998,8 +4983,8 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       partitionKey:
                         description: |-
-                          partitionKey is the column by which the table is partitioned, and so part of its
-                          unique keys: any sortable type except an enum.
+                          partitionKey is the column that the table is partitioned by, which is therefore part of
+                          its unique keys: any sortable type except an enum.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -5049,10 +5034,9 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       sequence:
                         description: |-
-                          sequence defines the order in ordering mode Key and with claims by shard: a bigint
-                          or integer that increases with every insert. The column must be NOT NULL. Its
-                          sequence must be ascending, have CACHE 1 and be shared by all partitions. Without
-                          this column, a numeric id is used.
+                          sequence defines the order in ordering mode Key and with claims by shard. It must be a NOT
+                          NULL bigint or integer that increases with every insert, from an ascending sequence with
+                          CACHE 1 that all partitions share. Without this column, a numeric id is used.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -5065,7 +5049,7 @@ spec:
                       status:
                         description: |-
                           status is the row's state: text, an integer, a boolean or an enum. An empty name selects
-                          claims by shard with any preset. Preset Queue allows no other value.
+                          claims by shard with any preset, and is the only value that Queue allows.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -5089,13 +5073,13 @@ spec:
                     type: object
                   filter:
                     description: |-
-                      filter selects the rows that relays serve. They neither read nor change the others.
-                      Default: all rows.
+                      filter selects the rows to publish. Relays neither read nor change the others. Default:
+                      all rows.
                     properties:
                       column:
                         description: |-
-                          column is compared with values: text, uuid, an integer, a boolean or an enum. Relays
-                          must not write it.
+                          column is the column to compare: text, uuid, an integer, a boolean or an enum. It cannot
+                          be one that relays write.
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -5108,8 +5092,8 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       values:
                         description: |-
-                          values are the values of the selected rows, written as text. The relays' indexes
-                          contain them, so run relayfleet schema apply when they change.
+                          values are the values to match, written as text. They are part of the relays' indexes, so
+                          run relayfleet schema apply when you change them.
                         items:
                           maxLength: 512
                           pattern: ^[^\x00]*$
@@ -5149,8 +5133,7 @@ spec:
                           minLength: 1
                           type: string
                         value:
-                          description: value is a header value that is the same for
-                            every record.
+                          description: value is a constant header value.
                           maxLength: 1024
                           minLength: 1
                           type: string
@@ -5168,10 +5151,9 @@ spec:
                   preset:
                     default: Queue
                     description: |-
-                      preset is the table layout that the other mapping fields override. Queue has no
-                      status column and uses claims by shard: each key belongs to one relay. The
-                      other presets use claims in rows, unless columns.status is empty. Default:
-                      Queue; Relayfleet in v1alpha1.
+                      preset is the table layout that the other mapping fields override. Queue has no status
+                      column and uses claims by shard, where each key belongs to one relay. The other presets
+                      use claims in rows unless columns.status is empty. Default: Queue.
                     enum:
                     - Relayfleet
                     - Lab
@@ -5183,7 +5165,7 @@ spec:
                   statuses:
                     description: |-
                       statuses overrides the preset's status values, written as text. The four values must
-                      differ. Only for claims in rows. Default: from the preset, for each status.
+                      differ. Only for claims in rows. Default: from the preset.
                     properties:
                       failed:
                         description: |-
@@ -5238,18 +5220,18 @@ spec:
                 type: object
               maxBytesInFlight:
                 description: |-
-                  maxBytesInFlight limits the payload bytes that a relay holds. Each of its four
-                  batches gets a quarter, or one larger row; keys and headers count. A relay needs
-                  about three times this much memory plus 64 MiB, so the default memory limit supports
-                  up to 134217728. With schemaRegistry it needs more. Default: 33554432.
+                  maxBytesInFlight limits the bytes of payloads, keys and headers that a relay holds. Each
+                  of its four batches gets a quarter, or a single larger row. A relay needs about three
+                  times this much memory plus 64 MiB, and more with schemaRegistry, so the default memory
+                  limit supports up to 134217728. Default: 33554432.
                 format: int64
                 maximum: 1073741824
                 minimum: 1048576
                 type: integer
               maxClaimSeconds:
                 description: |-
-                  maxClaimSeconds limits how long a claim is renewed during slow sends. Then the sends
-                  are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
+                  maxClaimSeconds limits how long a claim is renewed during slow sends. After that, the
+                  sends are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
                   four times leaseDurationSeconds.
                 format: int32
                 maximum: 7200
@@ -5257,9 +5239,9 @@ spec:
                 type: integer
               maxEventsPerSecond:
                 description: |-
-                  maxEventsPerSecond is the rate limit of the whole fleet, whatever its size. Events
-                  above it wait in the table, and scaling adds no relays for them. It cannot be
-                  combined with database.pooling Transaction. Default: no limit.
+                  maxEventsPerSecond is the rate limit of the whole fleet, whatever its size. Excess events
+                  wait in the table, and do not cause a scale-up. Cannot be combined with database.pooling
+                  Transaction. Default: no limit.
                 format: int32
                 maximum: 10000000
                 minimum: 1
@@ -5294,13 +5276,13 @@ spec:
                   rule: (has(self.mode) && self.mode == 'Create') || !has(self.metricsNamespace)
               ordering:
                 description: |-
-                  ordering configures the order of publication. Default: by key with claims by shard,
-                  otherwise any order.
+                  ordering configures the order in which events are published. Default: by key; any order
+                  with claims in rows.
                 properties:
                   mode:
                     description: |-
-                      mode is None (any order) or Key (an event is never published before an earlier event
-                      of its key). Key requires a key column. Default: Key with claims by shard and a key
+                      mode is None (any order) or Key (an event is never published before an earlier one with
+                      the same key). Key requires a key column. Default: Key with claims by shard and a key
                       column, otherwise None.
                     enum:
                     - None
@@ -5308,9 +5290,9 @@ spec:
                     type: string
                   onFailed:
                     description: |-
-                      onFailed decides whether a FAILED event blocks later events of its key. Halt blocks
-                      them. Skip publishes them once FAILED is recorded. A table without a FAILED status
-                      retries the event and always blocks them. Requires mode Key. Default: Halt.
+                      onFailed decides what a FAILED event does to later events with the same key. Halt blocks
+                      them, and Skip publishes them once the failure is recorded. In a table without a FAILED
+                      status, the event is retried and always blocks them. Requires mode Key. Default: Halt.
                     enum:
                     - Halt
                     - Skip
@@ -5325,8 +5307,8 @@ spec:
                       maxLength: 4096
                       type: string
                     description: |-
-                      annotations are added to the pods. relayfleet.io/ is reserved. AppArmor and seccomp
-                      annotations are not allowed.
+                      annotations are added to the pods. The prefix relayfleet.io/ is reserved, and AppArmor and
+                      seccomp annotations are not allowed.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -5404,8 +5386,8 @@ spec:
                           ''_'' and ''.'''
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                     description: |-
-                      labels are added to the pods. app.kubernetes.io/, relayfleet.io/ and
-                      pod-template-hash are reserved.
+                      labels are added to the pods. The prefixes app.kubernetes.io/ and relayfleet.io/ are
+                      reserved, as is pod-template-hash.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -5453,8 +5435,8 @@ spec:
                           pattern: ^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$
                           x-kubernetes-preserve-unknown-fields: true
                         description: |-
-                          requests are the container's resource requests. Default: 100m CPU and 128Mi memory,
-                          each unless limits sets that resource.
+                          requests are the container's resource requests. Default: 100m CPU and 128Mi memory, except
+                          for a resource that is set in limits.
                         maxProperties: 5
                         type: object
                     type: object
@@ -5605,8 +5587,8 @@ spec:
                 properties:
                   enabled:
                     description: |-
-                      enabled turns priorities on. Requires mapping.columns.priority, which the presets
-                      Lab, Token and Debezium do not map. Only for claims in rows. Default: false.
+                      enabled turns priorities on, for claims in rows only. Requires mapping.columns.priority,
+                      which the Lab, Token and Debezium presets do not map. Default: false.
                     type: boolean
                   oldestPercent:
                     description: |-
@@ -5622,36 +5604,37 @@ spec:
                   rule: '!has(self.oldestPercent) || (has(self.enabled) && self.enabled)'
               provision:
                 description: |-
-                  provision creates the table and the topic by a Job: before the relays start, before a
-                  change that needs more, and when relays find either missing. Nothing is ever dropped.
-                  Condition Provisioned reports progress and failures. Default: nothing is created.
+                  provision runs a Job that creates the table and the topic, and never drops anything. It
+                  runs before the relays start, before a change that needs new objects, and when relays find
+                  the table or topic missing. The Provisioned condition reports the result. Default: nothing
+                  is created.
                 properties:
                   table:
                     description: |-
-                      table runs "relayfleet schema apply" for this spec: it creates a missing table of a
-                      preset, and adds missing columns, indexes, trigger, journal and the grants of the
-                      relays' role. {} uses the defaults. Default: the table is left alone.
+                      table runs "relayfleet schema apply" for this spec, which creates the preset's table or
+                      adds missing columns, indexes, the trigger, the journal and grants for the relays' role.
+                      Set it to {} for the defaults. Default: the table is left alone.
                     properties:
                       existingRows:
                         description: |-
-                          existingRows decides about the rows of a table that relays have never served by
-                          shard: Publish them, or Skip them, which marks them as published. Default: a table
-                          whose rows may have been published is not changed, and the fleet waits.
+                          existingRows decides what happens to existing rows when relays first claim a table by
+                          shard. Publish sends them, and Skip marks them as published. Default: if the rows may have
+                          been published already, the table is left alone and the fleet waits.
                         enum:
                         - Publish
                         - Skip
                         type: string
                       ownerURIFrom:
                         description: |-
-                          ownerURIFrom selects the connection URI of the table's owner. Only the Job mounts it,
-                          never a relay. database.tls.mode and caFrom apply to it. Default: the relays' login,
-                          which then owns the table.
+                          ownerURIFrom selects the connection URI of the table's owner, which is used with
+                          database.tls.mode and caFrom. Only the Job mounts it, so relays never see it. Default: the
+                          relays' login, which then owns the table.
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -5690,8 +5673,9 @@ spec:
                     type: object
                   topic:
                     description: |-
-                      topic creates spec.topic with the fleet's own login, which needs the right Create. An
-                      existing topic is never changed. {} uses the defaults. Default: no topic is created.
+                      topic creates spec.topic with the fleet's own login, which needs the Create permission. An
+                      existing topic is never changed. Set it to {} for the defaults. Default: no topic is
+                      created.
                     properties:
                       partitions:
                         description: 'partitions is the partition count of a new topic.
@@ -5711,43 +5695,42 @@ spec:
                 type: object
               replicas:
                 description: |-
-                  replicas is the number of relays in scaling mode Manual, where it must be at least
-                  1. kubectl scale and a HorizontalPodAutoscaler write this field. Mode Auto ignores
-                  it and notes that in the status. With claims by shard, at most 32 relays run.
-                  Default: the current size.
+                  replicas is the number of relays in scaling mode Manual, where it must be at least 1. Both
+                  kubectl scale and a HorizontalPodAutoscaler write this field. In mode Auto it is ignored,
+                  and the status says so. With claims by shard, at most 32 relays run. Default: the current
+                  size.
                 format: int32
                 maximum: 100
                 minimum: 0
                 type: integer
               retention:
                 description: |-
-                  retention configures the deletion of published rows. Default: rows are deleted at
-                  once with claims by shard, otherwise kept.
+                  retention configures the deletion of published rows. Default: deleted at once; kept with
+                  claims in rows.
                 properties:
                   policy:
                     description: |-
-                      policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs
-                      the DELETE grant and an index. FAILED rows are never deleted. With claims by shard,
-                      a row that is kept is marked in sentAt. Default: Delete with claims by shard,
-                      otherwise Keep.
+                      policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs the
+                      DELETE privilege and an index. FAILED rows are never deleted. With claims by shard, kept
+                      rows are marked in the sentAt column. Default: Delete; Keep with claims in rows.
                     enum:
                     - Keep
                     - Delete
                     type: string
                   sentSeconds:
                     description: |-
-                      sentSeconds is how long a row is kept after publication. Requires policy Delete.
-                      Default: deleted at once with claims by shard, otherwise 604800.
+                      sentSeconds is how long a row is kept after it is published. Requires policy Delete.
+                      Default: deleted at once; 604800 with claims in rows.
                     format: int32
                     maximum: 31536000
                     minimum: 60
                     type: integer
                   statuses:
                     description: |-
-                      statuses lists the status values whose rows may be deleted. The ready, inProgress
-                      and failed values are not allowed. Requires policy Delete and claims in rows. With
-                      preset StatusCodes, Delete needs this list, because SENT rows are not consumed yet.
-                      Default: the SENT status.
+                      statuses lists the status values whose rows may be deleted, which cannot include ready,
+                      inProgress or failed. Requires policy Delete and claims in rows. With the StatusCodes
+                      preset, Delete needs this list, because SENT rows have not been consumed yet. Default: the
+                      SENT status.
                     items:
                       maxLength: 63
                       minLength: 1
@@ -5762,8 +5745,8 @@ spec:
                 type: object
               retry:
                 description: |-
-                  retry configures retries of events that the broker rejects. A broker or database
-                  outage uses no attempts.
+                  retry configures retries of events that the broker rejects. An outage of the broker or the
+                  database does not use up attempts.
                 properties:
                   backoffSeconds:
                     description: |-
@@ -5775,8 +5758,8 @@ spec:
                     type: integer
                   maxAgeSeconds:
                     description: |-
-                      maxAgeSeconds is the age that an event must reach, in addition to maxAttempts, to
-                      become FAILED. With 0, only attempts count. Default: 86400.
+                      maxAgeSeconds is how old an event must be to become FAILED, in addition to reaching
+                      maxAttempts. With 0, only attempts count. Default: 86400.
                     format: int32
                     maximum: 31536000
                     minimum: 0
@@ -5806,12 +5789,12 @@ spec:
               scaling:
                 description: |-
                   scaling configures how the number of relays follows the backlog. Changes to mode,
-                  minReplicas and maxReplicas apply immediately, others with the next relay report.
+                  minReplicas and maxReplicas apply immediately, and the others when the relays next report.
                 properties:
                   catchUpSeconds:
                     description: |-
-                      catchUpSeconds is the longest time to clear a backlog. A shorter time needs more
-                      relays. Default: 300.
+                      catchUpSeconds is the time within which the fleet should clear a backlog. A shorter time
+                      needs more relays. Default: 300.
                     format: int32
                     maximum: 86400
                     minimum: 10
@@ -5826,8 +5809,8 @@ spec:
                     type: integer
                   maxDatabaseConnections:
                     description: |-
-                      maxDatabaseConnections limits the fleet's size by its database connections. A relay
-                      counts as eight; with wakeUp.mode Notify it opens one more. Default: no limit.
+                      maxDatabaseConnections caps the number of relays by their database connections. Each relay
+                      counts as eight, and opens one more with wakeUp.mode Notify. Default: no limit.
                     format: int32
                     maximum: 10000
                     minimum: 10
@@ -5859,7 +5842,7 @@ spec:
                   onIneffectiveScaleUp:
                     description: |-
                       onIneffectiveScaleUp is the action when added relays do not raise throughput. Revert
-                      removes them and Hold keeps them. Both block scale-ups for 30 minutes. Ignore
+                      removes them and Hold keeps them, and both block scale-ups for 30 minutes. Ignore
                       continues to scale up. Default: Revert.
                     enum:
                     - Revert
@@ -5906,24 +5889,23 @@ spec:
                     ? self.maxReplicas : 10)'
               schemaRegistry:
                 description: |-
-                  schemaRegistry sends values in Confluent's wire format, with their registered schema.
-                  Relays encode JSON as Avro, validate JSON against a JSON Schema, and frame Protobuf.
+                  schemaRegistry enables Confluent's wire format for values. Depending on the registered
+                  schema, relays encode JSON as Avro, validate it against a JSON Schema, or frame Protobuf.
                   They never register a schema. Default: payloads are sent unchanged.
                 properties:
                   authentication:
                     description: |-
-                      authentication is a basic or bearer login. Requires https, except on loopback.
-                      Default: no login.
+                      authentication configures basic or bearer authentication. Requires https, except on
+                      loopback. Default: none.
                     properties:
                       passwordFrom:
-                        description: passwordFrom selects the password of a basic
-                          login. Reloaded without a restart.
+                        description: passwordFrom selects the password for basic authentication.
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -5950,15 +5932,14 @@ spec:
                         - secretKeyRef
                         type: object
                       tokenFrom:
-                        description: |-
-                          tokenFrom selects a bearer token, as an alternative to a basic login. Reloaded
-                          without a restart.
+                        description: tokenFrom selects a bearer token, instead of
+                          basic authentication.
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -5985,21 +5966,20 @@ spec:
                         - secretKeyRef
                         type: object
                       username:
-                        description: username is the user name of a basic login, such
-                          as an API key.
+                        description: username is the user name for basic authentication,
+                          such as an API key.
                         maxLength: 253
                         minLength: 1
                         type: string
                       usernameFrom:
-                        description: |-
-                          usernameFrom selects the user name, as an alternative to username. Reloaded without
-                          a restart.
+                        description: usernameFrom selects the user name, as an alternative
+                          to username.
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -6034,24 +6014,24 @@ spec:
                         != has(self.usernameFrom)'
                   avroInput:
                     description: |-
-                      avroInput is what the application writes for an Avro subject: JSON, which relays
-                      encode, or Binary, which they check and frame. Binary needs versions in v1beta1,
-                      because its bytes do not say which version wrote them. Default: JSON.
+                      avroInput is what the application writes for an Avro subject: JSON, which relays encode,
+                      or Binary, which they check and frame. Binary requires versions, because encoded Avro does
+                      not identify its schema. Default: JSON.
                     enum:
                     - JSON
                     - Binary
                     type: string
                   headers:
-                    description: headers are sent with each request, such as a tenant's
-                      id or a vendor's key.
+                    description: headers are sent with each request, such as a tenant
+                      id or an API key.
                     items:
                       description: HTTPHeader is sent with each request to an HTTP
                         service.
                       properties:
                         name:
                           description: |-
-                            name is the header's name. It is none of Accept, Connection, Content-*, Host and
-                            Transfer-Encoding, which relays set.
+                            name is the header name. Accept, Connection, Content-*, Host and Transfer-Encoding are
+                            reserved.
                           maxLength: 100
                           minLength: 1
                           type: string
@@ -6061,7 +6041,8 @@ spec:
                               and Transfer-Encoding
                             rule: self.matches('^[-A-Za-z0-9_.]+$') && !self.matches('^(?i:accept|connection|content-.*|host|transfer-encoding)$')
                         value:
-                          description: value is printable ASCII that is no secret.
+                          description: value is the header value, in printable ASCII.
+                            Use valueFrom for secrets.
                           maxLength: 1000
                           minLength: 1
                           pattern: ^[ -~]+$
@@ -6069,13 +6050,13 @@ spec:
                         valueFrom:
                           description: |-
                             valueFrom selects the value, as an alternative to value. Requires https, except on
-                            loopback. Reloaded without a restart.
+                            loopback.
                           properties:
                             secretKeyRef:
                               description: secretKeyRef selects a key of a Secret.
                               properties:
                                 key:
-                                  description: key is the key in the object's data.
+                                  description: key is the key in its data.
                                   maxLength: 253
                                   minLength: 1
                                   type: string
@@ -6125,8 +6106,8 @@ spec:
                       and TopicRecord.
                     properties:
                       column:
-                        description: 'column contains the text: text, uuid, a number
-                          or an enum.'
+                        description: 'column is the column to read it from: text,
+                          uuid, a number or an enum.'
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -6138,13 +6119,12 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       header:
-                        description: header is the name of the event's header that
-                          contains the text.
+                        description: header is the event header to read it from.
                         maxLength: 249
                         minLength: 1
                         type: string
                       value:
-                        description: value is a text that is the same for every event.
+                        description: value is a constant for all events.
                         maxLength: 249
                         minLength: 1
                         type: string
@@ -6155,8 +6135,8 @@ spec:
                         isSet)'
                   subjectStrategy:
                     description: |-
-                      subjectStrategy names an event's subject: Topic is TOPIC-value, Record is the
-                      record's name, and TopicRecord is TOPIC-NAME. Default: Topic.
+                      subjectStrategy chooses an event's subject: TOPIC-value with Topic, the record name with
+                      Record, and TOPIC-NAME with TopicRecord. Default: Topic.
                     enum:
                     - Topic
                     - Record
@@ -6164,7 +6144,7 @@ spec:
                     type: string
                   tls:
                     description: |-
-                      tls configures an https url. Default: the image's CA bundle, and no client
+                      tls configures TLS for an https URL. Default: the image's CA bundle, and no client
                       certificate.
                     properties:
                       caFrom:
@@ -6173,12 +6153,11 @@ spec:
                           bundle.
                         properties:
                           configMapKeyRef:
-                            description: |-
-                              configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
-                              configMapKeyRef.
+                            description: configMapKeyRef selects a key of a ConfigMap.
+                              Set this or secretKeyRef.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -6203,10 +6182,10 @@ spec:
                             type: object
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret. Set
-                              either secretKeyRef or configMapKeyRef.
+                              this or configMapKeyRef.
                             properties:
                               key:
-                                description: key is the key in the object's data.
+                                description: key is the key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -6234,16 +6213,15 @@ spec:
                         - message: write exactly one of secretKeyRef and configMapKeyRef
                           rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       clientCertificateFrom:
-                        description: |-
-                          clientCertificateFrom selects the client certificate for mutual TLS. Reloaded without
-                          a restart.
+                        description: clientCertificateFrom selects the client certificate
+                          for mutual TLS.
                         properties:
                           secretRef:
                             description: secretRef selects the Secret with the certificate
                               and private key.
                             properties:
                               certificateKey:
-                                description: 'certificateKey is the Secret key of
+                                description: 'certificateKey is the key that holds
                                   the PEM certificate. Default: tls.crt.'
                                 maxLength: 253
                                 minLength: 1
@@ -6264,8 +6242,8 @@ spec:
                                     lower case letters, digits, ''-'' and ''.'''
                                   rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               privateKeyKey:
-                                description: 'privateKeyKey is the Secret key of the
-                                  PEM private key. Default: tls.key.'
+                                description: 'privateKeyKey is the key that holds
+                                  the PEM private key. Default: tls.key.'
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -6299,8 +6277,8 @@ spec:
                       format: int32
                       type: integer
                     description: |-
-                      versions pins subjects to versions, each 1 or more. Default: the latest version of
-                      each subject.
+                      versions pins subjects to schema versions, which start at 1. Default: the latest version
+                      of each subject.
                     maxProperties: 50
                     type: object
                     x-kubernetes-validations:
@@ -6334,15 +6312,15 @@ spec:
                     && size(self.versions) > 0
               serviceAccount:
                 description: |-
-                  serviceAccount binds the fleet's own service account, NAME-relay, to a cloud role. The
-                  operator's flag --forbid-cloud-roles forbids it. Default: no role.
+                  serviceAccount binds the fleet's service account, NAME-relay, to a cloud role. Not allowed
+                  if the operator runs with --forbid-cloud-roles. Default: no role.
                 properties:
                   aws:
                     description: aws annotates the account for IRSA. EKS Pod Identity
                       does not need it.
                     properties:
                       roleARN:
-                        description: roleARN names the role, such as arn:aws:iam::111122223333:role/orders-relay.
+                        description: roleARN is the role's ARN, such as arn:aws:iam::111122223333:role/orders-relay.
                         maxLength: 2048
                         minLength: 1
                         type: string
@@ -6358,14 +6336,15 @@ spec:
                   rule: has(self.aws)
               suspend:
                 description: |-
-                  suspend stops all relays. They release their claims, and no event is published until
-                  it is false again. Default: false.
+                  suspend stops all relays. They release their claims, and nothing is published until you
+                  set it back to false. Default: false.
                 type: boolean
               table:
                 description: |-
-                  table is the outbox table: "schema.table", or "table" in schema public. Each part
-                  has at most 63 lower-case letters, digits and underscores. Set either table or
-                  tableRef. Drain the old table before a change: its unpublished rows stay there.
+                  table is the outbox table, as "schema.table", or as "table" in the schema public. Each
+                  part can have up to 63 lower-case letters, digits and underscores. Set either table or
+                  tableRef. Drain the old table before you change this, because unpublished rows are left
+                  behind.
                 maxLength: 127
                 minLength: 1
                 type: string
@@ -6375,8 +6354,8 @@ spec:
                   rule: self.matches('^([a-z_][a-z0-9_]{0,62}[.])?[a-z_][a-z0-9_]{0,62}$')
               tableRef:
                 description: |-
-                  tableRef names the outbox table exactly, including upper case and special
-                  characters. Set either table or tableRef.
+                  tableRef names a table whose name has upper-case or special characters. Set either table
+                  or tableRef.
                 properties:
                   name:
                     description: name is the unquoted table name.
@@ -6408,9 +6387,9 @@ spec:
                 type: object
               topic:
                 description: |-
-                  topic receives the events whose row names no topic. Required unless
-                  topicFrom.template or preset Debezium provides a topic for every row. It consists of
-                  letters, digits, dots, underscores and hyphens.
+                  topic is the topic for rows that do not specify their own. It can contain letters, digits,
+                  dots, underscores and hyphens, and is required unless topicFrom.template or the Debezium
+                  preset gives every row a topic.
                 maxLength: 249
                 minLength: 1
                 type: string
@@ -6425,7 +6404,7 @@ spec:
                 properties:
                   column:
                     description: |-
-                      column contains the topic. Rows with NULL go to spec.topic. Set either column or
+                      column is the column with the topic. Rows with NULL go to spec.topic. Set this or
                       template.
                     maxLength: 63
                     minLength: 1
@@ -6439,8 +6418,8 @@ spec:
                       rule: '!self.contains(''\u0000'')'
                   template:
                     description: |-
-                      template is a topic name in which each {column} is replaced by the row's value.
-                      Without a column, all rows go to that topic. Set either column or template.
+                      template is a topic name in which each {column} is replaced by the row's value. A template
+                      without placeholders sends all rows to one topic. Set this or column.
                     maxLength: 249
                     minLength: 1
                     type: string
@@ -6457,9 +6436,8 @@ spec:
                 - message: write exactly one of column and template
                   rule: has(self.column) != has(self.template)
               tracing:
-                description: |-
-                  tracing takes trace contexts from a column, and exports OpenTelemetry spans. Default:
-                  neither.
+                description: 'tracing reads trace contexts from a column, and exports
+                  OpenTelemetry spans. Default: off.'
                 properties:
                   collector:
                     description: |-
@@ -6468,18 +6446,18 @@ spec:
                     properties:
                       authentication:
                         description: |-
-                          authentication is a basic or bearer login. Requires https, except on loopback.
-                          Default: no login.
+                          authentication configures basic or bearer authentication. Requires https, except on
+                          loopback. Default: none.
                         properties:
                           passwordFrom:
-                            description: passwordFrom selects the password of a basic
-                              login. Reloaded without a restart.
+                            description: passwordFrom selects the password for basic
+                              authentication.
                             properties:
                               secretKeyRef:
                                 description: secretKeyRef selects a key of a Secret.
                                 properties:
                                   key:
-                                    description: key is the key in the object's data.
+                                    description: key is the key in its data.
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -6507,15 +6485,14 @@ spec:
                             - secretKeyRef
                             type: object
                           tokenFrom:
-                            description: |-
-                              tokenFrom selects a bearer token, as an alternative to a basic login. Reloaded
-                              without a restart.
+                            description: tokenFrom selects a bearer token, instead
+                              of basic authentication.
                             properties:
                               secretKeyRef:
                                 description: secretKeyRef selects a key of a Secret.
                                 properties:
                                   key:
-                                    description: key is the key in the object's data.
+                                    description: key is the key in its data.
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -6543,21 +6520,20 @@ spec:
                             - secretKeyRef
                             type: object
                           username:
-                            description: username is the user name of a basic login,
+                            description: username is the user name for basic authentication,
                               such as an API key.
                             maxLength: 253
                             minLength: 1
                             type: string
                           usernameFrom:
-                            description: |-
-                              usernameFrom selects the user name, as an alternative to username. Reloaded without
-                              a restart.
+                            description: usernameFrom selects the user name, as an
+                              alternative to username.
                             properties:
                               secretKeyRef:
                                 description: secretKeyRef selects a key of a Secret.
                                 properties:
                                   key:
-                                    description: key is the key in the object's data.
+                                    description: key is the key in its data.
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -6593,15 +6569,15 @@ spec:
                             has(self.username) != has(self.usernameFrom)'
                       headers:
                         description: headers are sent with each request, such as a
-                          tenant's id or a vendor's key.
+                          tenant id or an API key.
                         items:
                           description: HTTPHeader is sent with each request to an
                             HTTP service.
                           properties:
                             name:
                               description: |-
-                                name is the header's name. It is none of Accept, Connection, Content-*, Host and
-                                Transfer-Encoding, which relays set.
+                                name is the header name. Accept, Connection, Content-*, Host and Transfer-Encoding are
+                                reserved.
                               maxLength: 100
                               minLength: 1
                               type: string
@@ -6611,7 +6587,8 @@ spec:
                                   Host and Transfer-Encoding
                                 rule: self.matches('^[-A-Za-z0-9_.]+$') && !self.matches('^(?i:accept|connection|content-.*|host|transfer-encoding)$')
                             value:
-                              description: value is printable ASCII that is no secret.
+                              description: value is the header value, in printable
+                                ASCII. Use valueFrom for secrets.
                               maxLength: 1000
                               minLength: 1
                               pattern: ^[ -~]+$
@@ -6619,14 +6596,13 @@ spec:
                             valueFrom:
                               description: |-
                                 valueFrom selects the value, as an alternative to value. Requires https, except on
-                                loopback. Reloaded without a restart.
+                                loopback.
                               properties:
                                 secretKeyRef:
                                   description: secretKeyRef selects a key of a Secret.
                                   properties:
                                     key:
-                                      description: key is the key in the object's
-                                        data.
+                                      description: key is the key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       type: string
@@ -6671,7 +6647,7 @@ spec:
                             == h.name.lowerAscii()))
                       tls:
                         description: |-
-                          tls configures an https url. Default: the image's CA bundle, and no client
+                          tls configures TLS for an https URL. Default: the image's CA bundle, and no client
                           certificate.
                         properties:
                           caFrom:
@@ -6680,12 +6656,11 @@ spec:
                               bundle.
                             properties:
                               configMapKeyRef:
-                                description: |-
-                                  configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
-                                  configMapKeyRef.
+                                description: configMapKeyRef selects a key of a ConfigMap.
+                                  Set this or secretKeyRef.
                                 properties:
                                   key:
-                                    description: key is the key in the object's data.
+                                    description: key is the key in its data.
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -6711,10 +6686,10 @@ spec:
                                 type: object
                               secretKeyRef:
                                 description: secretKeyRef selects a key of a Secret.
-                                  Set either secretKeyRef or configMapKeyRef.
+                                  Set this or configMapKeyRef.
                                 properties:
                                   key:
-                                    description: key is the key in the object's data.
+                                    description: key is the key in its data.
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -6743,17 +6718,16 @@ spec:
                             - message: write exactly one of secretKeyRef and configMapKeyRef
                               rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                           clientCertificateFrom:
-                            description: |-
-                              clientCertificateFrom selects the client certificate for mutual TLS. Reloaded without
-                              a restart.
+                            description: clientCertificateFrom selects the client
+                              certificate for mutual TLS.
                             properties:
                               secretRef:
                                 description: secretRef selects the Secret with the
                                   certificate and private key.
                                 properties:
                                   certificateKey:
-                                    description: 'certificateKey is the Secret key
-                                      of the PEM certificate. Default: tls.crt.'
+                                    description: 'certificateKey is the key that holds
+                                      the PEM certificate. Default: tls.crt.'
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -6774,8 +6748,8 @@ spec:
                                         and ''.'''
                                       rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                   privateKeyKey:
-                                    description: 'privateKeyKey is the Secret key
-                                      of the PEM private key. Default: tls.key.'
+                                    description: 'privateKeyKey is the key that holds
+                                      the PEM private key. Default: tls.key.'
                                     maxLength: 253
                                     minLength: 1
                                     type: string
@@ -6794,8 +6768,8 @@ spec:
                         type: object
                       url:
                         description: |-
-                          url is the address of OTLP over HTTP, usually on port 4318. Relays append /v1/traces
-                          unless it ends so.
+                          url is the OTLP/HTTP endpoint, usually on port 4318. Relays append /v1/traces if it is
+                          missing.
                         maxLength: 500
                         minLength: 1
                         type: string
@@ -6823,9 +6797,9 @@ spec:
                         h.name.lowerAscii() != ''authorization'')'
                   contextColumn:
                     description: |-
-                      contextColumn contains the trace context, which relays send as headers: a W3C
-                      traceparent, a JSON object, or Java properties as in Debezium's tracingspancontext.
-                      Its type is text, json or jsonb. Default: only the event's own headers have a context.
+                      contextColumn is a text, json or jsonb column with the trace context, which relays send as
+                      headers. It can hold a W3C traceparent, a JSON object, or Java properties as in Debezium's
+                      tracingspancontext. Default: the context in the event's own headers.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -6860,9 +6834,9 @@ spec:
                       rule: '!self.contains(''\u0000'')'
                   mode:
                     description: |-
-                      mode is Auto, Poll or Notify. Auto uses the trigger relayfleet_wake, and polls without
-                      it or with database.pooling Transaction. Poll only polls. Notify listens to your own
-                      trigger, and cannot be combined with database.pooling Transaction. Default: Auto.
+                      mode is Auto, Poll or Notify. Auto uses the relayfleet_wake trigger, and falls back to
+                      polling without it or with database.pooling Transaction. Notify listens to a trigger of
+                      your own, and cannot be combined with database.pooling Transaction. Default: Auto.
                     enum:
                     - Auto
                     - Poll
@@ -6938,14 +6912,14 @@ spec:
             default:
               observedGeneration: -1
             description: |-
-              status is the observed state. An absent value is unknown, not zero. The operator
-              writes the status when a condition or the size changes, when events become blocked or
-              are repaired, when a number doubles or halves (at most every 30 s), and otherwise every
-              ten minutes. Numbers are as old as the last write.
+              status is the observed state, in which a missing value means unknown rather than zero. The
+              operator updates it when a condition or the number of relays changes, when events become
+              blocked or are repaired, and when a number doubles or halves (at most every 30 s).
+              Otherwise it does so every ten minutes, so the numbers can be that old.
             properties:
               backlog:
                 description: |-
-                  backlog is the newest backlog sample of any relay. While condition BacklogKnown is
+                  backlog is the newest backlog sample from any relay. While the BacklogKnown condition is
                   not True, it is the last known sample and its ages are lower bounds.
                 properties:
                   arrivalsPerMinute:
@@ -6956,9 +6930,8 @@ spec:
                     type: integer
                   blocked:
                     description: |-
-                      blocked is the number of rows that wait for an earlier event of their key, which is
-                      FAILED or awaits a retry, up to countLimit. They are not eligible. Absent unless the
-                      ordering mode is Key.
+                      blocked is the number of rows, up to countLimit, that wait behind a FAILED or retrying
+                      event with the same key. They are not eligible. Absent unless the ordering mode is Key.
                     format: int64
                     type: integer
                   blockedBy:
@@ -6985,9 +6958,9 @@ spec:
                     type: integer
                   estimatedRows:
                     description: |-
-                      estimatedRows is eligible plus blocked, rounded. It comes from a sample of the
-                      table's pages, or from a count if those hold little of a backlog below 100000.
-                      Present only while their sum has reached countLimit.
+                      estimatedRows is a rounded estimate of eligible plus blocked rows, present only once their
+                      sum reaches countLimit. It comes from a sample of the table's pages, or from a count if
+                      the sample finds few rows and the backlog is below 100000.
                     format: int64
                     type: integer
                   expiredLeases:
@@ -7047,9 +7020,8 @@ spec:
                     type: integer
                 type: object
               conditions:
-                description: |-
-                  conditions report the fleet's health. The troubleshooting guide lists every type and
-                  reason.
+                description: conditions report the fleet's health. The manual's reference
+                  lists every type and reason.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -7111,16 +7083,15 @@ spec:
                 x-kubernetes-list-type: map
               eventsInDoubt:
                 description: |-
-                  eventsInDoubt is the number of events that delivery ExactlyOnce may have published
-                  twice since the table's journal was created. The relays log their IDs. The number is
-                  exact, and a change is written within a minute. Absent with AtLeastOnce, and until a
-                  relay reports it.
+                  eventsInDoubt is the exact number of events that may have been published twice despite
+                  ExactlyOnce, since the table's journal was created. It is updated within a minute, and the
+                  relays log the IDs. Absent with AtLeastOnce, and until a relay reports it.
                 format: int64
                 type: integer
               history:
                 description: |-
-                  history has the main numbers of the status writes of the last hour, oldest first. Each
-                  holds until the next. Beyond 64 writes, the densest are thinned out.
+                  history has the main figures from the status updates of the last hour, oldest first. Each
+                  entry is valid until the next. Beyond 64 entries, those closest together are thinned out.
                 items:
                   description: HistoryPoint is the state of a fleet at one time.
                   properties:
@@ -7244,8 +7215,8 @@ spec:
                     type: boolean
                   baselinePerMinute:
                     description: |-
-                      baselinePerMinute is the fleet's throughput before the last scale-up or revert, in events.
-                      Absent once that change has been judged.
+                      baselinePerMinute is the fleet's throughput in events before the last scale-up or revert.
+                      Absent once that change has been evaluated.
                     format: int64
                     type: integer
                   desiredReplicas:
@@ -7358,8 +7329,9 @@ spec:
                     type: integer
                   provenPerRelayPerMinute:
                     description: |-
-                      provenPerRelayPerMinute is the most events that one relay has managed with time to spare.
-                      A perRelayPerMinute below it stems from a slow time, and is forgotten after half an hour.
+                      provenPerRelayPerMinute is the highest throughput that one relay has reached with time to
+                      spare. A lower perRelayPerMinute is put down to a slow period, and discarded after half an
+                      hour.
                     format: int64
                     type: integer
                   reason:
@@ -7414,8 +7386,9 @@ spec:
                 maxLength: 500
                 type: string
               spareReplicas:
-                description: spareReplicas is how many ready relays wait without shards,
-                  because one relay keeps up.
+                description: |-
+                  spareReplicas is the number of ready relays that have no shards because one relay keeps up
+                  alone.
                 format: int32
                 type: integer
               summary:
@@ -7428,8 +7401,8 @@ spec:
                     type: integer
                   drainSeconds:
                     description: |-
-                      drainSeconds is scaling.estimatedDrainSeconds. Present only while a backlog over its
-                      target drains as planned.
+                      drainSeconds is scaling.estimatedDrainSeconds. Present only while the backlog is over its
+                      target and draining as planned.
                     format: int64
                     type: integer
                   lagSeconds:
@@ -7451,14 +7424,14 @@ spec:
                     type: string
                   reason:
                     description: |-
-                      reason is the cause of state: the reason of the condition that explains it best, such
-                      as DatabaseUnreachable, BrokerUnreachable or CatchingUp.
+                      reason is the condition reason that best explains the state, such as DatabaseUnreachable,
+                      BrokerUnreachable or CatchingUp.
                     maxLength: 64
                     type: string
                   state:
                     description: |-
-                      state is the worst of the conditions in a word: Stalled, NotReady, Outage, Unknown,
-                      Behind, Blocked, FailedEvents, Warning, Updating, Suspended or Publishing.
+                      state sums up the conditions in one word: Stalled, NotReady, Outage, Unknown, Behind,
+                      Blocked, FailedEvents, Warning, Updating, Suspended or Publishing.
                     maxLength: 64
                     type: string
                 type: object
@@ -7487,8 +7460,8 @@ spec:
                 type: object
               version:
                 description: |-
-                  version is the version that the relays last reported. During an upgrade there are
-                  several, with commas between.
+                  version is the version that the relays last reported, or a comma-separated list during an
+                  upgrade.
                 maxLength: 200
                 type: string
             type: object

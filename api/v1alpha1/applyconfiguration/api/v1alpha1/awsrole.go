@@ -7,7 +7,7 @@ package v1alpha1
 //
 // AWSRole is an IAM role that trusts the fleet's service account.
 type AWSRoleApplyConfiguration struct {
-	// roleARN names the role, such as arn:aws:iam::111122223333:role/orders-relay.
+	// roleARN is the role's ARN, such as arn:aws:iam::111122223333:role/orders-relay.
 	RoleARN *string `json:"roleARN,omitempty"`
 }
 

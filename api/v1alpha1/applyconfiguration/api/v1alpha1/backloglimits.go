@@ -7,7 +7,7 @@ package v1alpha1
 //
 // BacklogLimits are the thresholds of condition BacklogOverLimit.
 type BacklogLimitsApplyConfiguration struct {
-	// limitRows is the threshold for eligible plus blocked rows. From 10000 on, it is
+	// limitRows is the threshold for eligible plus blocked rows. A value of 10000 or more is
 	// compared with status.backlog.estimatedRows. Default: no limit.
 	LimitRows *int64 `json:"limitRows,omitempty"`
 	// limitBytes is the threshold for the table's size on disk, including indexes and

@@ -29,16 +29,15 @@ type BacklogStatusApplyConfiguration struct {
 	ExpiredLeases *int64 `json:"expiredLeases,omitempty"`
 	// failed is the number of FAILED rows, up to countLimit.
 	Failed *int64 `json:"failed,omitempty"`
-	// blocked is the number of rows that wait for an earlier event of their key, which is
-	// FAILED or awaits a retry, up to countLimit. They are not eligible. Absent unless the
-	// ordering mode is Key.
+	// blocked is the number of rows, up to countLimit, that wait behind a FAILED or retrying
+	// event with the same key. They are not eligible. Absent unless the ordering mode is Key.
 	Blocked *int64 `json:"blocked,omitempty"`
 	// blockedBy lists the primary keys of up to ten FAILED rows that block others. While
 	// blocked is below countLimit, those that block the most come first.
 	BlockedBy []string `json:"blockedBy,omitempty"`
-	// estimatedRows is eligible plus blocked, rounded. It comes from a sample of the
-	// table's pages, or from a count if those hold little of a backlog below 100000.
-	// Present only while their sum has reached countLimit.
+	// estimatedRows is a rounded estimate of eligible plus blocked rows, present only once their
+	// sum reaches countLimit. It comes from a sample of the table's pages, or from a count if
+	// the sample finds few rows and the backlog is below 100000.
 	EstimatedRows *int64 `json:"estimatedRows,omitempty"`
 	// countLimit caps the row counts. A count equal to it is a lower bound.
 	CountLimit *int64 `json:"countLimit,omitempty"`

@@ -7,10 +7,9 @@ package v1alpha1
 //
 // CertificateSource is a value in a Secret or a ConfigMap of the same namespace.
 type CertificateSourceApplyConfiguration struct {
-	// secretKeyRef selects a key of a Secret. Set either secretKeyRef or configMapKeyRef.
+	// secretKeyRef selects a key of a Secret. Set this or configMapKeyRef.
 	SecretKeyRef *KeyReferenceApplyConfiguration `json:"secretKeyRef,omitempty"`
-	// configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
-	// configMapKeyRef.
+	// configMapKeyRef selects a key of a ConfigMap. Set this or secretKeyRef.
 	ConfigMapKeyRef *KeyReferenceApplyConfiguration `json:"configMapKeyRef,omitempty"`
 }
 

@@ -9,9 +9,9 @@ package v1alpha1
 type ClientCertificateReferenceApplyConfiguration struct {
 	// name is the Secret's name.
 	Name *string `json:"name,omitempty"`
-	// certificateKey is the Secret key of the PEM certificate. Default: tls.crt.
+	// certificateKey is the key that holds the PEM certificate. Default: tls.crt.
 	CertificateKey *string `json:"certificateKey,omitempty"`
-	// privateKeyKey is the Secret key of the PEM private key. Default: tls.key.
+	// privateKeyKey is the key that holds the PEM private key. Default: tls.key.
 	PrivateKeyKey *string `json:"privateKeyKey,omitempty"`
 }
 

@@ -7,9 +7,9 @@ package v1alpha1
 //
 // CloudEvents configures the attributes of CloudEvents 1.0.
 type CloudEventsApplyConfiguration struct {
-	// source is the attribute source: a URI or a relative reference, such as /shop/orders.
+	// source is the source attribute: a URI or a relative reference, such as /shop/orders.
 	Source *string `json:"source,omitempty"`
-	// typeFrom provides the attribute type. An event without a type is FAILED.
+	// typeFrom provides the type attribute. An event without a type becomes FAILED.
 	TypeFrom *ValueSourceApplyConfiguration `json:"typeFrom,omitempty"`
 }
 

@@ -11,16 +11,16 @@ import (
 //
 // Collector is a receiver of OTLP over HTTP.
 type CollectorApplyConfiguration struct {
-	// url is the address of OTLP over HTTP, usually on port 4318. Relays append /v1/traces
-	// unless it ends so.
+	// url is the OTLP/HTTP endpoint, usually on port 4318. Relays append /v1/traces if it is
+	// missing.
 	URL *apiv1alpha1.HTTPURL `json:"url,omitempty"`
-	// tls configures an https url. Default: the image's CA bundle, and no client
+	// tls configures TLS for an https URL. Default: the image's CA bundle, and no client
 	// certificate.
 	TLS *HTTPTLSApplyConfiguration `json:"tls,omitempty"`
-	// authentication is a basic or bearer login. Requires https, except on loopback.
-	// Default: no login.
+	// authentication configures basic or bearer authentication. Requires https, except on
+	// loopback. Default: none.
 	Authentication *HTTPAuthenticationApplyConfiguration `json:"authentication,omitempty"`
-	// headers are sent with each request, such as a tenant's id or a vendor's key.
+	// headers are sent with each request, such as a tenant id or an API key.
 	Headers []HTTPHeaderApplyConfiguration `json:"headers,omitempty"`
 }
 

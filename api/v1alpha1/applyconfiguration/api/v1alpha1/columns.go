@@ -12,13 +12,12 @@ type ColumnsApplyConfiguration struct {
 	ID *string `json:"id,omitempty"`
 	// eventID identifies the event: uuid, text, bigint or integer.
 	EventID *string `json:"eventID,omitempty"`
-	// sequence defines the order in ordering mode Key and with claims by shard: a bigint
-	// or integer that increases with every insert. The column must be NOT NULL. Its
-	// sequence must be ascending, have CACHE 1 and be shared by all partitions. Without
-	// this column, a numeric id is used.
+	// sequence defines the order in ordering mode Key and with claims by shard. It must be a NOT
+	// NULL bigint or integer that increases with every insert, from an ascending sequence with
+	// CACHE 1 that all partitions share. Without this column, a numeric id is used.
 	Sequence *string `json:"sequence,omitempty"`
-	// partitionKey is the column by which the table is partitioned, and so part of its
-	// unique keys: any sortable type except an enum.
+	// partitionKey is the column that the table is partitioned by, which is therefore part of
+	// its unique keys: any sortable type except an enum.
 	PartitionKey *string `json:"partitionKey,omitempty"`
 	// topic is the row's topic: text.
 	Topic *string `json:"topic,omitempty"`
@@ -34,7 +33,7 @@ type ColumnsApplyConfiguration struct {
 	// priority is the event's priority, highest first: smallint, integer or bigint.
 	Priority *string `json:"priority,omitempty"`
 	// status is the row's state: text, an integer, a boolean or an enum. An empty name selects
-	// claims by shard with any preset. Preset Queue allows no other value.
+	// claims by shard with any preset, and is the only value that Queue allows.
 	Status *string `json:"status,omitempty"`
 	// generation counts the row's claims: bigint. Only for claims in rows, which need at
 	// least one of generation and claimToken.
@@ -43,11 +42,11 @@ type ColumnsApplyConfiguration struct {
 	// Without this column, only the server's start time fences a claim whose commit was
 	// lost, and an event that crashes relays never becomes FAILED.
 	ClaimToken *string `json:"claimToken,omitempty"`
-	// attempts is incremented by each claim, or with claims by shard by each rejection:
-	// smallint, integer or bigint. Without this column, attempts are unlimited.
+	// attempts counts rejections, or claims if the table uses claims in rows: smallint, integer
+	// or bigint. Without this column, attempts are unlimited.
 	Attempts *string `json:"attempts,omitempty"`
-	// leaseUntil is when the claim expires: a timestamp. Only for claims in rows, which
-	// need it.
+	// leaseUntil is when the claim expires: a timestamp. Required with claims in rows, and not
+	// used otherwise.
 	LeaseUntil *string `json:"leaseUntil,omitempty"`
 	// nextAttemptAt is when a waiting row is due: a timestamp. With claims by shard, only
 	// relays set it.

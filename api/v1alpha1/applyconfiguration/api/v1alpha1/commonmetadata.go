@@ -11,11 +11,11 @@ import (
 //
 // CommonMetadata are labels and annotations for all children of a fleet.
 type CommonMetadataApplyConfiguration struct {
-	// labels are added to all children. pod.labels and podMonitor.labels take precedence. The
-	// labels that the operator and Kubernetes set are reserved.
+	// labels are added to every object, but pod.labels and podMonitor.labels take precedence.
+	// Labels that the operator or Kubernetes sets are reserved.
 	Labels map[string]apiv1alpha1.LabelValue `json:"labels,omitempty"`
-	// annotations are added to all children. pod.annotations take precedence. Those of the
-	// operator, of Deployments, of cloud identities, of AppArmor and of seccomp are not allowed.
+	// annotations are added to every object, but pod.annotations take precedence. Annotations
+	// for the operator, Deployments, cloud identities, AppArmor and seccomp are not allowed.
 	Annotations map[string]apiv1alpha1.AnnotationValue `json:"annotations,omitempty"`
 }
 

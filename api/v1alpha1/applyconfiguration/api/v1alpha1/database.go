@@ -13,10 +13,9 @@ import (
 type DatabaseApplyConfiguration struct {
 	// uriFrom selects a connection URI of the form
 	// `postgresql://user:password@host:port/database`. Set either uriFrom or host.
-	// Reloaded without a restart.
 	URIFrom *SecretSourceApplyConfiguration `json:"uriFrom,omitempty"`
-	// host is the server's name or IP address, as an alternative to uriFrom. Requires
-	// name, one of username and usernameFrom, and one of passwordFrom and identity.
+	// host is the server's name or IP address, as an alternative to uriFrom. With it, you also
+	// need name, either username or usernameFrom, and either passwordFrom or identity.
 	Host *string `json:"host,omitempty"`
 	// port is the server's port. Requires host. Default: 5432.
 	Port *int32 `json:"port,omitempty"`
@@ -24,18 +23,18 @@ type DatabaseApplyConfiguration struct {
 	Name *string `json:"name,omitempty"`
 	// username is the role name, as an alternative to usernameFrom. Requires host.
 	Username *string `json:"username,omitempty"`
-	// usernameFrom selects the role name. Requires host. Reloaded without a restart.
+	// usernameFrom selects the role name. Requires host.
 	UsernameFrom *SecretSourceApplyConfiguration `json:"usernameFrom,omitempty"`
-	// passwordFrom selects the role's password. Requires host. Reloaded without a restart.
+	// passwordFrom selects the role's password. Requires host.
 	PasswordFrom *SecretSourceApplyConfiguration `json:"passwordFrom,omitempty"`
-	// identity logs in without a stored password, to a database of AWS, Azure or Google. It replaces
-	// passwordFrom, or the password of the URI. Requires TLS.
+	// identity logs in to a database on AWS, Azure or Google Cloud with the pod's identity,
+	// instead of passwordFrom or the password in the URI. Requires TLS.
 	Identity *IdentityApplyConfiguration `json:"identity,omitempty"`
 	// tls configures TLS to the server. Default: VerifyFull with the image's CA bundle.
 	TLS *DatabaseTLSApplyConfiguration `json:"tls,omitempty"`
 	// pooling is Session if a connection keeps its server session, or Transaction behind a
-	// transaction pooler. With Transaction, the rule of one fleet per table is not
-	// enforced. Claims by shard need Session. Default: Session.
+	// pooler in transaction mode. Claims by shard need Session. With Transaction, nothing
+	// prevents two fleets from using the same table. Default: Session.
 	Pooling *apiv1alpha1.Pooling `json:"pooling,omitempty"`
 }
 

@@ -18,8 +18,8 @@ type DatabaseTLSApplyConfiguration struct {
 	// caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull
 	// or VerifyCA. Default: the image's CA bundle.
 	CAFrom *CertificateSourceApplyConfiguration `json:"caFrom,omitempty"`
-	// clientCertificateFrom selects the client certificate for mutual TLS. Not allowed
-	// with mode Disable. Reloaded without a restart.
+	// clientCertificateFrom selects the client certificate for mutual TLS. Not allowed with mode
+	// Disable.
 	ClientCertificateFrom *ClientCertificateSourceApplyConfiguration `json:"clientCertificateFrom,omitempty"`
 }
 

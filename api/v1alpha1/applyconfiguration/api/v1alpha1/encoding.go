@@ -8,13 +8,14 @@ package v1alpha1
 // Encoding selects the converters of Kafka Connect whose bytes keys and values get. NULL stays NULL.
 type EncodingApplyConfiguration struct {
 	// key is Plain (StringConverter), JSON or JSONWithSchema (JsonConverter without and with
-	// schemas), or Avro (version 1 of the subject TOPIC-key, unless schemaRegistry.versions
-	// pins another). A change moves keys to other partitions. Default: as Plain, with a
-	// warning if the registry has a key subject.
+	// schemas), or Avro (version 1 of the subject TOPIC-key, unless schemaRegistry.versions pins
+	// another). Changing it moves keys to other partitions. Default: like Plain, with a warning
+	// if the registry has a key subject.
 	Key *string `json:"key,omitempty"`
-	// value is Plain (unchanged, also with a registry), or the payload as one string:
-	// JSONString or JSONStringWithSchema (JsonConverter without and with schemas), or
-	// AvroString (subject TOPIC-value). Default: as Plain, or by schemaRegistry if that is set.
+	// value is Plain (unchanged, even with a registry), or sends the payload as one string:
+	// JSONString or JSONStringWithSchema (JsonConverter without and with schemas), or AvroString
+	// (subject TOPIC-value). Default: the registered schema with schemaRegistry, otherwise
+	// Plain.
 	Value *string `json:"value,omitempty"`
 }
 

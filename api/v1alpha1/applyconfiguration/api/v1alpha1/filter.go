@@ -7,11 +7,11 @@ package v1alpha1
 //
 // Filter selects rows by the value of one column.
 type FilterApplyConfiguration struct {
-	// column is compared with values: text, uuid, an integer, a boolean or an enum. Relays
-	// must not write it.
+	// column is the column to compare: text, uuid, an integer, a boolean or an enum. It cannot
+	// be one that relays write.
 	Column *string `json:"column,omitempty"`
-	// values are the values of the selected rows, written as text. The relays' indexes
-	// contain them, so run relayfleet schema apply when they change.
+	// values are the values to match, written as text. They are part of the relays' indexes, so
+	// run relayfleet schema apply when you change them.
 	Values []string `json:"values,omitempty"`
 }
 

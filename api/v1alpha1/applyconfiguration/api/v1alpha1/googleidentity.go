@@ -12,7 +12,7 @@ import (
 // GoogleIdentity is a Google service account that the fleet's service account, NAME-relay,
 // may impersonate.
 type GoogleIdentityApplyConfiguration struct {
-	// serviceAccount is the address of the Google service account.
+	// serviceAccount is the email address of the Google service account.
 	ServiceAccount *string `json:"serviceAccount,omitempty"`
 	// provider is the workload identity provider that trusts the cluster. For GKE it is
 	// `identitynamespace:PROJECT.svc.id.goog:ISSUER`, with the URL of the cluster's token

@@ -11,7 +11,7 @@ type HeaderColumnApplyConfiguration struct {
 	Name *string `json:"name,omitempty"`
 	// column contains the header value: text, uuid or a number. NULL omits the header.
 	Column *string `json:"column,omitempty"`
-	// value is a header value that is the same for every record.
+	// value is a constant header value.
 	Value *string `json:"value,omitempty"`
 }
 

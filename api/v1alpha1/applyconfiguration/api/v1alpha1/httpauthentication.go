@@ -7,15 +7,13 @@ package v1alpha1
 //
 // HTTPAuthentication is a basic or a bearer login.
 type HTTPAuthenticationApplyConfiguration struct {
-	// username is the user name of a basic login, such as an API key.
+	// username is the user name for basic authentication, such as an API key.
 	Username *string `json:"username,omitempty"`
-	// usernameFrom selects the user name, as an alternative to username. Reloaded without
-	// a restart.
+	// usernameFrom selects the user name, as an alternative to username.
 	UsernameFrom *SecretSourceApplyConfiguration `json:"usernameFrom,omitempty"`
-	// passwordFrom selects the password of a basic login. Reloaded without a restart.
+	// passwordFrom selects the password for basic authentication.
 	PasswordFrom *SecretSourceApplyConfiguration `json:"passwordFrom,omitempty"`
-	// tokenFrom selects a bearer token, as an alternative to a basic login. Reloaded
-	// without a restart.
+	// tokenFrom selects a bearer token, instead of basic authentication.
 	TokenFrom *SecretSourceApplyConfiguration `json:"tokenFrom,omitempty"`
 }
 

@@ -7,13 +7,13 @@ package v1alpha1
 //
 // HTTPHeader is sent with each request to an HTTP service.
 type HTTPHeaderApplyConfiguration struct {
-	// name is the header's name. It is none of Accept, Connection, Content-*, Host and
-	// Transfer-Encoding, which relays set.
+	// name is the header name. Accept, Connection, Content-*, Host and Transfer-Encoding are
+	// reserved.
 	Name *string `json:"name,omitempty"`
-	// value is printable ASCII that is no secret.
+	// value is the header value, in printable ASCII. Use valueFrom for secrets.
 	Value *string `json:"value,omitempty"`
 	// valueFrom selects the value, as an alternative to value. Requires https, except on
-	// loopback. Reloaded without a restart.
+	// loopback.
 	ValueFrom *SecretSourceApplyConfiguration `json:"valueFrom,omitempty"`
 }
 

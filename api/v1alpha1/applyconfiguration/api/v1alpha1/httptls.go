@@ -10,8 +10,7 @@ type HTTPTLSApplyConfiguration struct {
 	// caFrom selects the trusted CA certificates, in PEM format. Default: the image's CA
 	// bundle.
 	CAFrom *CertificateSourceApplyConfiguration `json:"caFrom,omitempty"`
-	// clientCertificateFrom selects the client certificate for mutual TLS. Reloaded without
-	// a restart.
+	// clientCertificateFrom selects the client certificate for mutual TLS.
 	ClientCertificateFrom *ClientCertificateSourceApplyConfiguration `json:"clientCertificateFrom,omitempty"`
 }
 

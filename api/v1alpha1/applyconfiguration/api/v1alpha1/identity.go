@@ -8,17 +8,17 @@ package v1alpha1
 // Identity is a login with the pod's identity at a cloud provider. Set one
 // provider.
 type IdentityApplyConfiguration struct {
-	// aws signs each login with the IAM role that IRSA or EKS Pod Identity gives to the
-	// pod. Relays never use the node's role.
+	// aws signs each login with the IAM role that the pod gets from IRSA or EKS Pod Identity.
+	// The node's role is never used.
 	AWS *AWSIdentityApplyConfiguration `json:"aws,omitempty"`
-	// azure logs in to Azure Database for PostgreSQL with a token of Microsoft Entra. Only
-	// for the database, with tls.mode VerifyFull.
+	// azure logs in to Azure Database for PostgreSQL with a Microsoft Entra token. Only for the
+	// database, with tls.mode VerifyFull.
 	Azure *AzureIdentityApplyConfiguration `json:"azure,omitempty"`
-	// google logs in to Cloud SQL or Managed Service for Apache Kafka with a token of a Google
-	// service account. It needs tls.mode VerifyFull, or for the database VerifyCA with tls.caFrom.
+	// google logs in to Cloud SQL or Managed Service for Apache Kafka as a Google service
+	// account. Requires tls.mode VerifyFull or, for the database, VerifyCA with tls.caFrom.
 	Google *GoogleIdentityApplyConfiguration `json:"google,omitempty"`
-	// caFrom selects the trusted CA certificates for the endpoints of azure or google. Default:
-	// the image's CA bundle.
+	// caFrom selects the trusted CA certificates for the Azure or Google endpoints. Default: the
+	// image's CA bundle.
 	CAFrom *CertificateSourceApplyConfiguration `json:"caFrom,omitempty"`
 }
 

@@ -9,17 +9,17 @@ package v1alpha1
 type KafkaApplyConfiguration struct {
 	// bootstrapServers lists the brokers used to discover the cluster, as host:port.
 	BootstrapServers []string `json:"bootstrapServers,omitempty"`
-	// tls enables TLS to the brokers. {} means VerifyFull with the image's CA bundle.
+	// tls enables TLS to the brokers. Set it to {} for VerifyFull with the image's CA bundle.
 	// Default: no encryption.
 	TLS *KafkaTLSApplyConfiguration `json:"tls,omitempty"`
 	// authentication configures SASL. PLAIN and OAUTHBEARER require tls. Default: no
 	// authentication.
 	Authentication *KafkaAuthenticationApplyConfiguration `json:"authentication,omitempty"`
-	// compression is the codec for record batches. Azure Event Hubs gets uncompressed
-	// batches unless this is Gzip. Default: None; LZ4 in v1alpha1.
+	// compression is the codec for record batches. With Azure Event Hubs, any value but Gzip
+	// sends them uncompressed. Default: None.
 	Compression *string `json:"compression,omitempty"`
-	// clientID is the client.id of all connections to the brokers, in printable ASCII. Quotas
-	// and zone-aware brokers read it. Default: "relayfleet", a space and the pod's name.
+	// clientID is the client.id of all broker connections, in printable ASCII. It is used by
+	// quotas and zone-aware brokers. Default: "relayfleet", a space and the pod's name.
 	ClientID *string `json:"clientID,omitempty"`
 }
 

@@ -16,24 +16,23 @@ type KafkaAuthenticationApplyConfiguration struct {
 	// username is the SASL user name. PLAIN and SCRAM require either username or
 	// usernameFrom. Not allowed with OAUTHBEARER.
 	Username *string `json:"username,omitempty"`
-	// usernameFrom selects the SASL user name, as an alternative to username. Reloaded
-	// without a restart.
+	// usernameFrom selects the SASL user name, as an alternative to username.
 	UsernameFrom *SecretSourceApplyConfiguration `json:"usernameFrom,omitempty"`
 	// passwordFrom selects the password. Required with PLAIN and SCRAM, not allowed with
-	// OAUTHBEARER. Reloaded without a restart.
+	// OAUTHBEARER.
 	PasswordFrom *SecretSourceApplyConfiguration `json:"passwordFrom,omitempty"`
 	// oauth fetches tokens with the client credentials grant. Only for OAUTHBEARER, which
 	// requires one of oauth, tokenFrom and identity.
 	OAuth *OAuthApplyConfiguration `json:"oauth,omitempty"`
-	// tokenFrom selects a bearer token that another program renews. Only for OAUTHBEARER,
-	// as an alternative to oauth. Reloaded without a restart.
-	TokenFrom *SecretSourceApplyConfiguration `json:"tokenFrom,omitempty"`
-	// identity logs in without a stored secret, to Amazon MSK or Google's Managed Kafka. Only for OAUTHBEARER, as an
+	// tokenFrom selects a bearer token that another program renews. Only for OAUTHBEARER, as an
 	// alternative to oauth.
+	TokenFrom *SecretSourceApplyConfiguration `json:"tokenFrom,omitempty"`
+	// identity logs in to Amazon MSK or Google's Managed Kafka with the pod's identity. Only for
+	// OAUTHBEARER, as an alternative to oauth.
 	Identity *IdentityApplyConfiguration `json:"identity,omitempty"`
-	// extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's
-	// logicalCluster and identityPoolId. Names consist of letters, values of at most 500
-	// printable ASCII characters.
+	// extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's logicalCluster
+	// and identityPoolId. Names can contain only letters, and values up to 500 printable ASCII
+	// characters.
 	Extensions *map[string]apiv1alpha1.ExtensionValue `json:"extensions,omitempty"`
 }
 

@@ -9,7 +9,7 @@ package v1alpha1
 type KeyReferenceApplyConfiguration struct {
 	// name is the object's name.
 	Name *string `json:"name,omitempty"`
-	// key is the key in the object's data.
+	// key is the key in its data.
 	Key *string `json:"key,omitempty"`
 }
 

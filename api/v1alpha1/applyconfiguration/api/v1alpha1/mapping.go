@@ -11,27 +11,25 @@ import (
 //
 // Mapping describes the table's columns and status values.
 type MappingApplyConfiguration struct {
-	// preset is the table layout that the other mapping fields override. Queue has no
-	// status column and uses claims by shard: each key belongs to one relay. The
-	// other presets use claims in rows, unless columns.status is empty. Default:
-	// Queue; Relayfleet in v1alpha1.
+	// preset is the table layout that the other mapping fields override. Queue has no status
+	// column and uses claims by shard, where each key belongs to one relay. The other presets
+	// use claims in rows unless columns.status is empty. Default: Queue.
 	Preset *apiv1alpha1.Preset `json:"preset,omitempty"`
-	// columns overrides the preset's column names. Names are case-sensitive, and an empty
-	// name means that the table lacks the column. Relays write status, generation,
-	// claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError.
-	// These must differ from each other and from id, eventID, sequence, partitionKey, key,
-	// payload and createdAt. Claims by shard need attempts, nextAttemptAt, createdAt,
-	// sentAt, failedAt and lastError, named as in preset Queue unless they are set. A
-	// timestamp without a time zone is taken as UTC.
-	// Default: from the preset, for each column.
+	// columns overrides the preset's column names. Names are case-sensitive, and an empty one
+	// means that the table has no such column. Relays write to status, generation, claimToken,
+	// attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError, so these must differ
+	// from each other and from id, eventID, sequence, partitionKey, key, payload and createdAt.
+	// Claims by shard need attempts, nextAttemptAt, createdAt, sentAt, failedAt and lastError,
+	// which default to their names in the Queue preset. A timestamp without a time zone is read
+	// as UTC. Default: from the preset.
 	Columns *ColumnsApplyConfiguration `json:"columns,omitempty"`
 	// statuses overrides the preset's status values, written as text. The four values must
-	// differ. Only for claims in rows. Default: from the preset, for each status.
+	// differ. Only for claims in rows. Default: from the preset.
 	Statuses *StatusesApplyConfiguration `json:"statuses,omitempty"`
 	// headers lists extra record headers, each from a column or a constant.
 	Headers []HeaderColumnApplyConfiguration `json:"headers,omitempty"`
-	// filter selects the rows that relays serve. They neither read nor change the others.
-	// Default: all rows.
+	// filter selects the rows to publish. Relays neither read nor change the others. Default:
+	// all rows.
 	Filter *FilterApplyConfiguration `json:"filter,omitempty"`
 }
 

@@ -11,7 +11,7 @@ type OAuthApplyConfiguration struct {
 	TokenEndpoint *string `json:"tokenEndpoint,omitempty"`
 	// clientID is the OAuth client ID.
 	ClientID *string `json:"clientID,omitempty"`
-	// clientSecretFrom selects the OAuth client secret. Reloaded without a restart.
+	// clientSecretFrom selects the OAuth client secret.
 	ClientSecretFrom *SecretSourceApplyConfiguration `json:"clientSecretFrom,omitempty"`
 	// scope is the scope to request.
 	Scope *string `json:"scope,omitempty"`

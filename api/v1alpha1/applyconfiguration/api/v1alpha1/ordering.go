@@ -7,13 +7,13 @@ package v1alpha1
 //
 // Ordering configures the order of publication.
 type OrderingApplyConfiguration struct {
-	// mode is None (any order) or Key (an event is never published before an earlier event
-	// of its key). Key requires a key column. Default: Key with claims by shard and a key
+	// mode is None (any order) or Key (an event is never published before an earlier one with
+	// the same key). Key requires a key column. Default: Key with claims by shard and a key
 	// column, otherwise None.
 	Mode *string `json:"mode,omitempty"`
-	// onFailed decides whether a FAILED event blocks later events of its key. Halt blocks
-	// them. Skip publishes them once FAILED is recorded. A table without a FAILED status
-	// retries the event and always blocks them. Requires mode Key. Default: Halt.
+	// onFailed decides what a FAILED event does to later events with the same key. Halt blocks
+	// them, and Skip publishes them once the failure is recorded. In a table without a FAILED
+	// status, the event is retried and always blocks them. Requires mode Key. Default: Halt.
 	OnFailed *string `json:"onFailed,omitempty"`
 }
 

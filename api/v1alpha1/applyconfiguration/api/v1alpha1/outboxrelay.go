@@ -14,40 +14,39 @@ import (
 // OutboxRelayApplyConfiguration represents a declarative configuration of the OutboxRelay type for use
 // with apply.
 //
-// OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL outbox
-// table to Kafka. The name has at most 50 characters and no dot, because pods and
-// labels are named after it.
+// OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL outbox table to
+// Kafka. Its name can have at most 50 characters and no dot, because pods and labels are
+// named after it.
 type OutboxRelayApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration `json:""`
 	// metadata is the standard object metadata. The name is at most 50
 	// characters long and has no dot.
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`
-	// spec is the desired state. The operator never writes it, and every field can be
-	// changed.
+	// spec is the desired state. You can change every field, and the operator never writes to
+	// it.
 	//
-	// Changes to scaling, replicas, suspend, backlog, provision, podMonitor and
-	// networkPolicy restart no relay.
-	// Any other change starts a rolling update, which removes an old relay only after a new
-	// one is ready. After a change to delivery, to ordering, or to the mapping
-	// that claims use, the new relays become ready but claim only after the last old relay
-	// has stopped.
+	// Changes to scaling, replicas, suspend, backlog, provision, podMonitor and networkPolicy
+	// take effect without a restart. Any other change starts a rolling update, which removes an
+	// old relay only after a new one is ready. If you change the delivery, the ordering or the
+	// mapping that claims use, the new relays become ready but do not claim rows until the last
+	// old one has stopped.
 	//
-	// The API server accepts fields that contradict mapping or its preset. The fleet is then
-	// Stalled with SettingsInvalid, and running relays keep their previous settings.
-	// "relayfleet validate" finds such a mistake beforehand.
+	// The API server accepts fields that contradict the mapping or its preset. The fleet then
+	// becomes Stalled with the reason SettingsInvalid, and running relays keep their previous
+	// settings. Run "relayfleet validate" to catch such mistakes beforehand.
 	//
-	// Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays
-	// start, report it and continue when it appears. Relays test changed content on a
-	// separate connection and use it within two minutes, without a restart. Invalid or
-	// deleted content does not affect running relays. To replace an immutable Secret or
-	// ConfigMap, use a new name, because Kubernetes keeps serving the old content to pods.
+	// Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays report
+	// that and wait for it. When its content changes, they test it on a separate connection and
+	// switch to it within two minutes, without a restart. Invalid or deleted content does not
+	// affect running relays. To replace an immutable Secret or ConfigMap, use a new name,
+	// because Kubernetes keeps serving the old content to pods.
 	//
 	// The length of PostgreSQL names and status values is counted in bytes.
 	Spec *OutboxRelaySpecApplyConfiguration `json:"spec,omitempty"`
-	// status is the observed state. An absent value is unknown, not zero. The operator
-	// writes the status when a condition or the size changes, when events become blocked or
-	// are repaired, when a number doubles or halves (at most every 30 s), and otherwise every
-	// ten minutes. Numbers are as old as the last write.
+	// status is the observed state, in which a missing value means unknown rather than zero. The
+	// operator updates it when a condition or the number of relays changes, when events become
+	// blocked or are repaired, and when a number doubles or halves (at most every 30 s).
+	// Otherwise it does so every ten minutes, so the numbers can be that old.
 	Status *OutboxRelayStatusApplyConfiguration `json:"status,omitempty"`
 }
 

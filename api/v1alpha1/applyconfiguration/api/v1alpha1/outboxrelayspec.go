@@ -7,116 +7,113 @@ package v1alpha1
 //
 // OutboxRelaySpec is the desired state of a fleet.
 type OutboxRelaySpecApplyConfiguration struct {
-	// table is the outbox table: "schema.table", or "table" in schema public. Each part
-	// has at most 63 lower-case letters, digits and underscores. Set either table or
-	// tableRef. Drain the old table before a change: its unpublished rows stay there.
+	// table is the outbox table, as "schema.table", or as "table" in the schema public. Each
+	// part can have up to 63 lower-case letters, digits and underscores. Set either table or
+	// tableRef. Drain the old table before you change this, because unpublished rows are left
+	// behind.
 	Table *string `json:"table,omitempty"`
-	// tableRef names the outbox table exactly, including upper case and special
-	// characters. Set either table or tableRef.
+	// tableRef names a table whose name has upper-case or special characters. Set either table
+	// or tableRef.
 	TableRef *TableReferenceApplyConfiguration `json:"tableRef,omitempty"`
-	// topic receives the events whose row names no topic. Required unless
-	// topicFrom.template or preset Debezium provides a topic for every row. It consists of
-	// letters, digits, dots, underscores and hyphens.
+	// topic is the topic for rows that do not specify their own. It can contain letters, digits,
+	// dots, underscores and hyphens, and is required unless topicFrom.template or the Debezium
+	// preset gives every row a topic.
 	Topic *string `json:"topic,omitempty"`
 	// topicFrom derives the topic from each row. Default: the mapping's topic column.
 	TopicFrom *TopicFromApplyConfiguration `json:"topicFrom,omitempty"`
-	// destination keeps the table from changing its Kafka cluster or topic by accident.
-	// Published rows are deleted, so a wrong topic is a loss.
+	// destination guards against publishing the table to another Kafka cluster or topic by
+	// accident. Because published rows are deleted, such a mistake would lose events.
 	Destination *DestinationApplyConfiguration `json:"destination,omitempty"`
-	// leaseDurationSeconds is how long a claim is valid. When it expires, another relay
-	// can publish the rows of a crashed relay. With claims by shard, it is how long a
-	// frozen or disconnected relay keeps its shards; a crashed process frees them at once.
-	// Default: 30.
+	// leaseDurationSeconds is how long a frozen or disconnected relay keeps its shards. A relay
+	// that crashes frees them at once. With claims in rows, it is how long a claim is valid
+	// before another relay can publish the rows. Default: 30.
 	LeaseDurationSeconds *int32 `json:"leaseDurationSeconds,omitempty"`
-	// batchSize is the maximum number of rows per claim. Default: 500; 1000 with claims by
-	// shard.
+	// batchSize is the maximum number of rows per claim. Default: 1000; 500 with claims in rows.
 	BatchSize *int32 `json:"batchSize,omitempty"`
-	// maxClaimSeconds limits how long a claim is renewed during slow sends. Then the sends
-	// are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
+	// maxClaimSeconds limits how long a claim is renewed during slow sends. After that, the
+	// sends are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
 	// four times leaseDurationSeconds.
 	MaxClaimSeconds *int32 `json:"maxClaimSeconds,omitempty"`
-	// maxBytesInFlight limits the payload bytes that a relay holds. Each of its four
-	// batches gets a quarter, or one larger row; keys and headers count. A relay needs
-	// about three times this much memory plus 64 MiB, so the default memory limit supports
-	// up to 134217728. With schemaRegistry it needs more. Default: 33554432.
+	// maxBytesInFlight limits the bytes of payloads, keys and headers that a relay holds. Each
+	// of its four batches gets a quarter, or a single larger row. A relay needs about three
+	// times this much memory plus 64 MiB, and more with schemaRegistry, so the default memory
+	// limit supports up to 134217728. Default: 33554432.
 	MaxBytesInFlight *int64 `json:"maxBytesInFlight,omitempty"`
-	// maxEventsPerSecond is the rate limit of the whole fleet, whatever its size. Events
-	// above it wait in the table, and scaling adds no relays for them. It cannot be
-	// combined with database.pooling Transaction. Default: no limit.
+	// maxEventsPerSecond is the rate limit of the whole fleet, whatever its size. Excess events
+	// wait in the table, and do not cause a scale-up. Cannot be combined with database.pooling
+	// Transaction. Default: no limit.
 	MaxEventsPerSecond *int32 `json:"maxEventsPerSecond,omitempty"`
 	// database configures the PostgreSQL connection.
 	Database *DatabaseApplyConfiguration `json:"database,omitempty"`
 	// kafka configures the Kafka connection.
 	Kafka *KafkaApplyConfiguration `json:"kafka,omitempty"`
-	// provision creates the table and the topic by a Job: before the relays start, before a
-	// change that needs more, and when relays find either missing. Nothing is ever dropped.
-	// Condition Provisioned reports progress and failures. Default: nothing is created.
+	// provision runs a Job that creates the table and the topic, and never drops anything. It
+	// runs before the relays start, before a change that needs new objects, and when relays find
+	// the table or topic missing. The Provisioned condition reports the result. Default: nothing
+	// is created.
 	Provision *ProvisionApplyConfiguration `json:"provision,omitempty"`
-	// mapping describes the table's columns and status values. Default: preset Queue;
-	// preset Relayfleet in v1alpha1.
+	// mapping describes the table's columns and status values. Default: the Queue preset.
 	Mapping *MappingApplyConfiguration `json:"mapping,omitempty"`
-	// schemaRegistry sends values in Confluent's wire format, with their registered schema.
-	// Relays encode JSON as Avro, validate JSON against a JSON Schema, and frame Protobuf.
+	// schemaRegistry enables Confluent's wire format for values. Depending on the registered
+	// schema, relays encode JSON as Avro, validate it against a JSON Schema, or frame Protobuf.
 	// They never register a schema. Default: payloads are sent unchanged.
 	SchemaRegistry *SchemaRegistryApplyConfiguration `json:"schemaRegistry,omitempty"`
-	// encoding writes keys and values as a converter of Kafka Connect does behind Debezium's
-	// outbox event router. Default: keys are sent unchanged, and values as schemaRegistry says.
+	// encoding writes keys and values the way a Kafka Connect converter does behind Debezium's
+	// outbox event router. Default: keys are sent unchanged, and values follow schemaRegistry.
 	Encoding *EncodingApplyConfiguration `json:"encoding,omitempty"`
-	// cloudEvents adds the headers of CloudEvents in binary mode. Default: none.
+	// cloudEvents adds CloudEvents headers in binary mode. Default: none.
 	CloudEvents *CloudEventsApplyConfiguration `json:"cloudEvents,omitempty"`
-	// tracing takes trace contexts from a column, and exports OpenTelemetry spans. Default:
-	// neither.
+	// tracing reads trace contexts from a column, and exports OpenTelemetry spans. Default: off.
 	Tracing *TracingApplyConfiguration `json:"tracing,omitempty"`
 	// delivery is AtLeastOnce (a crash can cause duplicates) or ExactlyOnce (each event is
 	// appended to its topic once, or counted in status.eventsInDoubt). ExactlyOnce requires
 	// claims by shard and the table relayfleet_journal, which "relayfleet schema apply
 	// --delivery ExactlyOnce" creates. Default: AtLeastOnce.
 	Delivery *string `json:"delivery,omitempty"`
-	// ordering configures the order of publication. Default: by key with claims by shard,
-	// otherwise any order.
+	// ordering configures the order in which events are published. Default: by key; any order
+	// with claims in rows.
 	Ordering *OrderingApplyConfiguration `json:"ordering,omitempty"`
 	// priority publishes events with a higher priority first. It cannot be combined with
 	// ordering mode Key or claims by shard. Default: rows are claimed by due time.
 	Priority *PriorityApplyConfiguration `json:"priority,omitempty"`
-	// retention configures the deletion of published rows. Default: rows are deleted at
-	// once with claims by shard, otherwise kept.
+	// retention configures the deletion of published rows. Default: deleted at once; kept with
+	// claims in rows.
 	Retention *RetentionApplyConfiguration `json:"retention,omitempty"`
 	// wakeUp configures how relays detect new rows. Default: mode Auto.
 	WakeUp *WakeUpApplyConfiguration `json:"wakeUp,omitempty"`
-	// retry configures retries of events that the broker rejects. A broker or database
-	// outage uses no attempts.
+	// retry configures retries of events that the broker rejects. An outage of the broker or the
+	// database does not use up attempts.
 	Retry *RetryApplyConfiguration `json:"retry,omitempty"`
 	// scaling configures how the number of relays follows the backlog. Changes to mode,
-	// minReplicas and maxReplicas apply immediately, others with the next relay report.
+	// minReplicas and maxReplicas apply immediately, and the others when the relays next report.
 	Scaling *ScalingApplyConfiguration `json:"scaling,omitempty"`
-	// replicas is the number of relays in scaling mode Manual, where it must be at least
-	// 1. kubectl scale and a HorizontalPodAutoscaler write this field. Mode Auto ignores
-	// it and notes that in the status. With claims by shard, at most 32 relays run.
-	// Default: the current size.
+	// replicas is the number of relays in scaling mode Manual, where it must be at least 1. Both
+	// kubectl scale and a HorizontalPodAutoscaler write this field. In mode Auto it is ignored,
+	// and the status says so. With claims by shard, at most 32 relays run. Default: the current
+	// size.
 	Replicas *int32 `json:"replicas,omitempty"`
-	// suspend stops all relays. They release their claims, and no event is published until
-	// it is false again. Default: false.
+	// suspend stops all relays. They release their claims, and nothing is published until you
+	// set it back to false. Default: false.
 	Suspend *bool `json:"suspend,omitempty"`
-	// logLevel is how much the relays log. Debug adds lines for each batch, without keys or
-	// payloads, which is a lot under load. A change replaces the relays. Default: Info.
+	// logLevel sets how much the relays log. Debug logs every batch, without keys or payloads,
+	// and is very verbose under load. Changing it replaces the relays. Default: Info.
 	LogLevel *string `json:"logLevel,omitempty"`
-	// backlog sets the thresholds of condition BacklogOverLimit. They do not affect
-	// scaling. A change applies with the next relay report.
+	// backlog sets the thresholds of the BacklogOverLimit condition, which do not affect
+	// scaling. A change applies when the relays next report.
 	Backlog *BacklogLimitsApplyConfiguration `json:"backlog,omitempty"`
 	// podMonitor configures a PodMonitor for the relays' metrics.
 	PodMonitor *PodMonitorApplyConfiguration `json:"podMonitor,omitempty"`
 	// networkPolicy configures a NetworkPolicy that restricts connections to the relays.
 	NetworkPolicy *NetworkPolicyApplyConfiguration `json:"networkPolicy,omitempty"`
-	// image pins the relay image. An image that does not support a field of this spec is
-	// reported as ImageTooOld. Default: the operator's image, which follows operator
-	// upgrades.
+	// image pins the relay image. If it does not support a field that you have set, the status
+	// reports ImageTooOld. Default: the operator's image, which follows operator upgrades.
 	Image *string `json:"image,omitempty"`
-	// serviceAccount binds the fleet's own service account, NAME-relay, to a cloud role. The
-	// operator's flag --forbid-cloud-roles forbids it. Default: no role.
+	// serviceAccount binds the fleet's service account, NAME-relay, to a cloud role. Not allowed
+	// if the operator runs with --forbid-cloud-roles. Default: no role.
 	ServiceAccount *ServiceAccountApplyConfiguration `json:"serviceAccount,omitempty"`
-	// commonMetadata adds labels and annotations to every object that the operator makes for
-	// the fleet and its replays, including pods. A change that reaches the pods replaces the
-	// relays. Default: none; those of the resource itself are never copied.
+	// commonMetadata adds labels and annotations to every object that the operator creates for
+	// the fleet and its replays, including pods. A change that affects the pods replaces the
+	// relays. The OutboxRelay's own metadata is never copied. Default: none.
 	CommonMetadata *CommonMetadataApplyConfiguration `json:"commonMetadata,omitempty"`
 	// pod overrides parts of the relays' pods.
 	Pod *PodOverridesApplyConfiguration `json:"pod,omitempty"`

@@ -11,8 +11,7 @@ import (
 //
 // OutboxRelayStatus is the observed state of a fleet.
 type OutboxRelayStatusApplyConfiguration struct {
-	// conditions report the fleet's health. The troubleshooting guide lists every type and
-	// reason.
+	// conditions report the fleet's health. The manual's reference lists every type and reason.
 	Conditions []v1.ConditionApplyConfiguration `json:"conditions,omitempty"`
 	// observedGeneration is the last reconciled generation, or -1 before the first
 	// reconcile.
@@ -24,14 +23,15 @@ type OutboxRelayStatusApplyConfiguration struct {
 	// readyReplicas is the number of ready relay pods. A relay becomes ready once it has
 	// run a claim and reached the broker. It stays ready during an outage.
 	ReadyReplicas *int32 `json:"readyReplicas,omitempty"`
-	// spareReplicas is how many ready relays wait without shards, because one relay keeps up.
+	// spareReplicas is the number of ready relays that have no shards because one relay keeps up
+	// alone.
 	SpareReplicas *int32 `json:"spareReplicas,omitempty"`
 	// selector is the label selector of the relay pods.
 	Selector *string `json:"selector,omitempty"`
 	// image is the configured relay image.
 	Image *string `json:"image,omitempty"`
-	// version is the version that the relays last reported. During an upgrade there are
-	// several, with commas between.
+	// version is the version that the relays last reported, or a comma-separated list during an
+	// upgrade.
 	Version *string `json:"version,omitempty"`
 	// provisionedFor is a hash of the fields for which spec.provision last succeeded.
 	ProvisionedFor *string `json:"provisionedFor,omitempty"`
@@ -42,21 +42,20 @@ type OutboxRelayStatusApplyConfiguration struct {
 	// topic describes spec.topic. Absent until a relay reports it, or if spec.topic is
 	// unset.
 	Topic *TopicStatusApplyConfiguration `json:"topic,omitempty"`
-	// backlog is the newest backlog sample of any relay. While condition BacklogKnown is
+	// backlog is the newest backlog sample from any relay. While the BacklogKnown condition is
 	// not True, it is the last known sample and its ages are lower bounds.
 	Backlog *BacklogStatusApplyConfiguration `json:"backlog,omitempty"`
-	// eventsInDoubt is the number of events that delivery ExactlyOnce may have published
-	// twice since the table's journal was created. The relays log their IDs. The number is
-	// exact, and a change is written within a minute. Absent with AtLeastOnce, and until a
-	// relay reports it.
+	// eventsInDoubt is the exact number of events that may have been published twice despite
+	// ExactlyOnce, since the table's journal was created. It is updated within a minute, and the
+	// relays log the IDs. Absent with AtLeastOnce, and until a relay reports it.
 	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
 	// scaling is the latest scaling decision.
 	Scaling *ScalingStatusApplyConfiguration `json:"scaling,omitempty"`
 	// lease shows the latencies that spec.leaseDurationSeconds must cover. Each is the
 	// worst of all relays over the last 5 to 10 minutes of activity.
 	Lease *LeaseStatusApplyConfiguration `json:"lease,omitempty"`
-	// history has the main numbers of the status writes of the last hour, oldest first. Each
-	// holds until the next. Beyond 64 writes, the densest are thinned out.
+	// history has the main figures from the status updates of the last hour, oldest first. Each
+	// entry is valid until the next. Beyond 64 entries, those closest together are thinned out.
 	History []HistoryPointApplyConfiguration `json:"history,omitempty"`
 }
 

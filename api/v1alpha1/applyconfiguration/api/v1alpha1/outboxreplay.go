@@ -14,20 +14,20 @@ import (
 // OutboxReplayApplyConfiguration represents a declarative configuration of the OutboxReplay type for use
 // with apply.
 //
-// OutboxReplay requeues or discards FAILED rows of one outbox, or marks waiting rows as FAILED, and records the requester and reason
-// in an audit table. Without spec.execute it is a dry run. The name has at most 50
-// characters and no dot.
+// OutboxReplay requeues or discards the FAILED rows of one outbox, or marks waiting rows as
+// FAILED, and records the requester and the reason in an audit table. Without spec.execute
+// it is a dry run. Its name can have at most 50 characters and no dot.
 type OutboxReplayApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration `json:""`
 	// metadata is the standard object metadata. The name is at most 50
 	// characters long and has no dot.
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`
-	// spec describes the replay. Only execute, suspend, rowsPerSecond and
-	// activeDeadlineSeconds can change. The namespace, the name and the other fields
-	// identify the replay: applying the same object again, even in a rebuilt cluster,
-	// replays no row twice.
+	// spec describes the replay. You can change only execute, suspend, rowsPerSecond and
+	// activeDeadlineSeconds. The other fields identify the replay, together with its namespace
+	// and name, so applying the same object again never replays a row twice, even in a rebuilt
+	// cluster.
 	Spec *OutboxReplaySpecApplyConfiguration `json:"spec,omitempty"`
-	// status is the progress of the replay. An absent value is unknown, not zero.
+	// status is the progress of the replay. A missing value means unknown rather than zero.
 	Status *OutboxReplayStatusApplyConfiguration `json:"status,omitempty"`
 }
 

@@ -14,15 +14,14 @@ type OutboxReplaySpecApplyConfiguration struct {
 	// execute runs the replay and cannot be turned off again. When false, the status only
 	// counts the selected rows and lists a sample. Default: false.
 	Execute *bool `json:"execute,omitempty"`
-	// republish selects SENT rows instead of FAILED rows, and so publishes them again.
-	// Default: false.
+	// republish selects SENT rows instead of FAILED ones, and publishes them again. Default:
+	// false.
 	Republish *bool `json:"republish,omitempty"`
-	// discard gives the rows up instead of requeueing them: they move into the audit table
-	// and are never published, and the later events of their keys follow. Default: false.
+	// discard moves the rows to the audit table instead of requeueing them. They are never
+	// published, and no longer block later events. Default: false.
 	Discard *bool `json:"discard,omitempty"`
-	// markFailed selects rows that wait for publication instead of FAILED rows, and makes them
-	// FAILED, so that they can be listed, corrected and discarded. It needs selection.topics.
-	// Default: false.
+	// markFailed selects waiting rows and marks them as FAILED, so that you can list, correct or
+	// discard them. Requires selection.topics. Default: false.
 	MarkFailed *bool `json:"markFailed,omitempty"`
 	// reason explains why the replay is needed. It is stored in the audit table.
 	Reason *string `json:"reason,omitempty"`
@@ -32,8 +31,8 @@ type OutboxReplaySpecApplyConfiguration struct {
 	// rowsPerSecond limits the replay rate. A change applies at the next start. Default:
 	// 500.
 	RowsPerSecond *int32 `json:"rowsPerSecond,omitempty"`
-	// activeDeadlineSeconds limits the run time. Rows already replayed are not rolled
-	// back. A change applies immediately. Default: 86400.
+	// activeDeadlineSeconds limits the run time, without rolling back rows already replayed. A
+	// change applies immediately. Default: 86400.
 	ActiveDeadlineSeconds *int64 `json:"activeDeadlineSeconds,omitempty"`
 	// suspend stops the replay after the current batch. Set it to false to resume.
 	// Default: false.

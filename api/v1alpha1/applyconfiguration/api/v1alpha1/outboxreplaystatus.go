@@ -24,12 +24,12 @@ type OutboxReplayStatusApplyConfiguration struct {
 	Selected *int64 `json:"selected,omitempty"`
 	// replayed is the number of rows that this replay has requeued.
 	Replayed *int64 `json:"replayed,omitempty"`
-	// discarded takes the place of replayed with spec.discard.
+	// discarded is the number of rows discarded, with spec.discard.
 	Discarded *int64 `json:"discarded,omitempty"`
-	// marked takes the place of replayed with spec.markFailed.
+	// marked is the number of rows marked as FAILED, with spec.markFailed.
 	Marked *int64 `json:"marked,omitempty"`
-	// failedAgain is the number of requeued rows that were FAILED when the replay ended. A
-	// replay follows its rows for up to 30 seconds.
+	// failedAgain is the number of requeued rows that were FAILED again when the replay ended.
+	// It watches them for up to 30 seconds.
 	FailedAgain *int64 `json:"failedAgain,omitempty"`
 	// pending is the number of requeued rows that were neither published nor FAILED when the
 	// replay ended. They can still fail.

@@ -15,11 +15,11 @@ type PodOverridesApplyConfiguration struct {
 	// resources are the relay container's requests and limits, in quantities such as 500m,
 	// 0.5, 2 or 1Gi.
 	Resources *ResourcesApplyConfiguration `json:"resources,omitempty"`
-	// labels are added to the pods. app.kubernetes.io/, relayfleet.io/ and
-	// pod-template-hash are reserved.
+	// labels are added to the pods. The prefixes app.kubernetes.io/ and relayfleet.io/ are
+	// reserved, as is pod-template-hash.
 	Labels map[string]apiv1alpha1.LabelValue `json:"labels,omitempty"`
-	// annotations are added to the pods. relayfleet.io/ is reserved. AppArmor and seccomp
-	// annotations are not allowed.
+	// annotations are added to the pods. The prefix relayfleet.io/ is reserved, and AppArmor and
+	// seccomp annotations are not allowed.
 	Annotations map[string]apiv1alpha1.AnnotationValue `json:"annotations,omitempty"`
 	// env adds environment variables to the relay container. Only variables that cannot
 	// redirect its connections are allowed.

@@ -7,8 +7,8 @@ package v1alpha1
 //
 // Priority publishes events with a higher priority first.
 type PriorityApplyConfiguration struct {
-	// enabled turns priorities on. Requires mapping.columns.priority, which the presets
-	// Lab, Token and Debezium do not map. Only for claims in rows. Default: false.
+	// enabled turns priorities on, for claims in rows only. Requires mapping.columns.priority,
+	// which the Lab, Token and Debezium presets do not map. Default: false.
 	Enabled *bool `json:"enabled,omitempty"`
 	// oldestPercent is the share of each claim reserved for the rows that have been due
 	// longest, regardless of priority. Requires enabled. Default: 10.

@@ -7,12 +7,13 @@ package v1alpha1
 //
 // Provision names what the operator creates for a fleet.
 type ProvisionApplyConfiguration struct {
-	// table runs "relayfleet schema apply" for this spec: it creates a missing table of a
-	// preset, and adds missing columns, indexes, trigger, journal and the grants of the
-	// relays' role. {} uses the defaults. Default: the table is left alone.
+	// table runs "relayfleet schema apply" for this spec, which creates the preset's table or
+	// adds missing columns, indexes, the trigger, the journal and grants for the relays' role.
+	// Set it to {} for the defaults. Default: the table is left alone.
 	Table *ProvisionTableApplyConfiguration `json:"table,omitempty"`
-	// topic creates spec.topic with the fleet's own login, which needs the right Create. An
-	// existing topic is never changed. {} uses the defaults. Default: no topic is created.
+	// topic creates spec.topic with the fleet's own login, which needs the Create permission. An
+	// existing topic is never changed. Set it to {} for the defaults. Default: no topic is
+	// created.
 	Topic *ProvisionTopicApplyConfiguration `json:"topic,omitempty"`
 }
 

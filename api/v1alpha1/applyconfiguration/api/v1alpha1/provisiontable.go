@@ -7,16 +7,16 @@ package v1alpha1
 //
 // ProvisionTable configures the creation of the table.
 type ProvisionTableApplyConfiguration struct {
-	// ownerURIFrom selects the connection URI of the table's owner. Only the Job mounts it,
-	// never a relay. database.tls.mode and caFrom apply to it. Default: the relays' login,
-	// which then owns the table.
+	// ownerURIFrom selects the connection URI of the table's owner, which is used with
+	// database.tls.mode and caFrom. Only the Job mounts it, so relays never see it. Default: the
+	// relays' login, which then owns the table.
 	OwnerURIFrom *SecretSourceApplyConfiguration `json:"ownerURIFrom,omitempty"`
 	// payload is the type of the payload column in a new table: JSON (keeps a document byte
 	// for byte), JSONB, Text or Bytea. Default: JSON.
 	Payload *string `json:"payload,omitempty"`
-	// existingRows decides about the rows of a table that relays have never served by
-	// shard: Publish them, or Skip them, which marks them as published. Default: a table
-	// whose rows may have been published is not changed, and the fleet waits.
+	// existingRows decides what happens to existing rows when relays first claim a table by
+	// shard. Publish sends them, and Skip marks them as published. Default: if the rows may have
+	// been published already, the table is left alone and the fleet waits.
 	ExistingRows *string `json:"existingRows,omitempty"`
 }
 

@@ -7,15 +7,14 @@ package v1alpha1
 //
 // Replaced names a recorded destination, or a fleet's previous table.
 type ReplacedApplyConfiguration struct {
-	// clusterID is the recorded id of the Kafka cluster. Default: that of this fleet's
-	// cluster.
+	// clusterID is the recorded id of the Kafka cluster. Default: this fleet's cluster.
 	ClusterID *string `json:"clusterID,omitempty"`
 	// topic is the recorded topic. Default: spec.topic.
 	Topic *string `json:"topic,omitempty"`
-	// topicFrom is the recorded source of a row's own topic. Default: this fleet's own.
+	// topicFrom is the recorded topicFrom. Default: this fleet's own.
 	TopicFrom *TopicFromApplyConfiguration `json:"topicFrom,omitempty"`
-	// table is the fleet's previous table, as "schema.table". It lets provision create a
-	// table of a new name.
+	// table is the fleet's previous table, as "schema.table". It allows provision to create a
+	// table with a new name.
 	Table *string `json:"table,omitempty"`
 }
 

@@ -15,19 +15,17 @@ import (
 // CRD that lacks these fields then refuses the request, because it misses failedBefore,
 // instead of dropping them and selecting more rows.
 type ReplaySelectionApplyConfiguration struct {
-	// failedBefore selects rows that became FAILED (SENT, with republish) before this time
-	// by the database's clock, such as 2026-12-01T10:00:00Z. It excludes failures that
-	// occur after you review the dry run. Either failedBefore or until is required.
+	// failedBefore selects rows that became FAILED (or SENT, with republish) before this time on
+	// the database's clock, such as 2026-12-01T10:00:00Z. It keeps out failures that occur after
+	// you review the dry run. Set this or until.
 	FailedBefore *v1.Time `json:"failedBefore,omitempty"`
-	// until selects rows that became FAILED (SENT, with republish; were created, with
-	// markFailed) before this time. It takes the place of failedBefore, and is required with
-	// topics or since.
+	// until selects rows that became FAILED (SENT with republish, or were created with
+	// markFailed) before this time. Use it instead of failedBefore when you set topics or since.
 	Until *v1.Time `json:"until,omitempty"`
-	// since is the start of the range of time that until ends, and belongs to it. Default:
-	// any time.
+	// since is the inclusive start of the time range that ends at until. Default: any time.
 	Since *v1.Time `json:"since,omitempty"`
-	// topics selects rows by the topic of their event. The fleet's topic includes the rows
-	// that name none. Default: all topics.
+	// topics selects rows by topic. Rows without a topic of their own count as the fleet's
+	// topic. Default: all topics.
 	Topics []string `json:"topics,omitempty"`
 	// ids selects rows by primary key, written as text. Default: all rows.
 	IDs []string `json:"ids,omitempty"`

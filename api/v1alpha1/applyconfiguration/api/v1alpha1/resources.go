@@ -12,8 +12,8 @@ import (
 // Resources are a container's requests and limits. hack/quantity-schema.yaml validates
 // the quantities.
 type ResourcesApplyConfiguration struct {
-	// requests are the container's resource requests. Default: 100m CPU and 128Mi memory,
-	// each unless limits sets that resource.
+	// requests are the container's resource requests. Default: 100m CPU and 128Mi memory, except
+	// for a resource that is set in limits.
 	Requests *v1.ResourceList `json:"requests,omitempty"`
 	// limits are the container's resource limits. Default: 512Mi memory, unless requests
 	// sets memory.

@@ -7,18 +7,17 @@ package v1alpha1
 //
 // Retention configures the deletion of published rows.
 type RetentionApplyConfiguration struct {
-	// policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs
-	// the DELETE grant and an index. FAILED rows are never deleted. With claims by shard,
-	// a row that is kept is marked in sentAt. Default: Delete with claims by shard,
-	// otherwise Keep.
+	// policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs the
+	// DELETE privilege and an index. FAILED rows are never deleted. With claims by shard, kept
+	// rows are marked in the sentAt column. Default: Delete; Keep with claims in rows.
 	Policy *string `json:"policy,omitempty"`
-	// sentSeconds is how long a row is kept after publication. Requires policy Delete.
-	// Default: deleted at once with claims by shard, otherwise 604800.
+	// sentSeconds is how long a row is kept after it is published. Requires policy Delete.
+	// Default: deleted at once; 604800 with claims in rows.
 	SentSeconds *int32 `json:"sentSeconds,omitempty"`
-	// statuses lists the status values whose rows may be deleted. The ready, inProgress
-	// and failed values are not allowed. Requires policy Delete and claims in rows. With
-	// preset StatusCodes, Delete needs this list, because SENT rows are not consumed yet.
-	// Default: the SENT status.
+	// statuses lists the status values whose rows may be deleted, which cannot include ready,
+	// inProgress or failed. Requires policy Delete and claims in rows. With the StatusCodes
+	// preset, Delete needs this list, because SENT rows have not been consumed yet. Default: the
+	// SENT status.
 	Statuses []string `json:"statuses,omitempty"`
 }
 

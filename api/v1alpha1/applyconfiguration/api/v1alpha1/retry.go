@@ -16,8 +16,8 @@ type RetryApplyConfiguration struct {
 	// maxBackoffSeconds caps the delay. Must be at least backoffSeconds. Default: 300, or
 	// backoffSeconds if that is larger.
 	MaxBackoffSeconds *int32 `json:"maxBackoffSeconds,omitempty"`
-	// maxAgeSeconds is the age that an event must reach, in addition to maxAttempts, to
-	// become FAILED. With 0, only attempts count. Default: 86400.
+	// maxAgeSeconds is how old an event must be to become FAILED, in addition to reaching
+	// maxAttempts. With 0, only attempts count. Default: 86400.
 	MaxAgeSeconds *int32 `json:"maxAgeSeconds,omitempty"`
 }
 

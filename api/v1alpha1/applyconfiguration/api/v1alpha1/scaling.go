@@ -16,14 +16,14 @@ type ScalingApplyConfiguration struct {
 	// maxReplicas is the maximum number of relays in mode Auto. Must be at least
 	// minReplicas. With claims by shard, at most 32 relays run. Default: 10.
 	MaxReplicas *int32 `json:"maxReplicas,omitempty"`
-	// maxDatabaseConnections limits the fleet's size by its database connections. A relay
-	// counts as eight; with wakeUp.mode Notify it opens one more. Default: no limit.
+	// maxDatabaseConnections caps the number of relays by their database connections. Each relay
+	// counts as eight, and opens one more with wakeUp.mode Notify. Default: no limit.
 	MaxDatabaseConnections *int32 `json:"maxDatabaseConnections,omitempty"`
 	// targetBacklogAgeSeconds is how long the oldest claimable row may be due before the
 	// fleet scales up. Default: 30.
 	TargetBacklogAgeSeconds *int32 `json:"targetBacklogAgeSeconds,omitempty"`
-	// catchUpSeconds is the longest time to clear a backlog. A shorter time needs more
-	// relays. Default: 300.
+	// catchUpSeconds is the time within which the fleet should clear a backlog. A shorter time
+	// needs more relays. Default: 300.
 	CatchUpSeconds *int32 `json:"catchUpSeconds,omitempty"`
 	// utilizationPercent is the target load of a relay, relative to its measured
 	// throughput. Default: 80.
@@ -38,7 +38,7 @@ type ScalingApplyConfiguration struct {
 	// Default: 60.
 	CooldownSeconds *int32 `json:"cooldownSeconds,omitempty"`
 	// onIneffectiveScaleUp is the action when added relays do not raise throughput. Revert
-	// removes them and Hold keeps them. Both block scale-ups for 30 minutes. Ignore
+	// removes them and Hold keeps them, and both block scale-ups for 30 minutes. Ignore
 	// continues to scale up. Default: Revert.
 	OnIneffectiveScaleUp *string `json:"onIneffectiveScaleUp,omitempty"`
 }

@@ -26,11 +26,12 @@ type ScalingStatusApplyConfiguration struct {
 	// perRelayPerMinute is the measured throughput of one busy relay, in events. Absent
 	// until the fleet has been busy.
 	PerRelayPerMinute *int64 `json:"perRelayPerMinute,omitempty"`
-	// provenPerRelayPerMinute is the most events that one relay has managed with time to spare.
-	// A perRelayPerMinute below it stems from a slow time, and is forgotten after half an hour.
+	// provenPerRelayPerMinute is the highest throughput that one relay has reached with time to
+	// spare. A lower perRelayPerMinute is put down to a slow period, and discarded after half an
+	// hour.
 	ProvenPerRelayPerMinute *int64 `json:"provenPerRelayPerMinute,omitempty"`
-	// baselinePerMinute is the fleet's throughput before the last scale-up or revert, in events.
-	// Absent once that change has been judged.
+	// baselinePerMinute is the fleet's throughput in events before the last scale-up or revert.
+	// Absent once that change has been evaluated.
 	BaselinePerMinute *int64 `json:"baselinePerMinute,omitempty"`
 	// baselineHasOutages is true if recurring outages may have lowered baselinePerMinute.
 	BaselineHasOutages *bool `json:"baselineHasOutages,omitempty"`

@@ -14,27 +14,27 @@ type SchemaRegistryApplyConfiguration struct {
 	// url is the registry's address. It may have a path, such as Apicurio's
 	// /apis/ccompat/v7.
 	URL *apiv1alpha1.HTTPURL `json:"url,omitempty"`
-	// tls configures an https url. Default: the image's CA bundle, and no client
+	// tls configures TLS for an https URL. Default: the image's CA bundle, and no client
 	// certificate.
 	TLS *HTTPTLSApplyConfiguration `json:"tls,omitempty"`
-	// authentication is a basic or bearer login. Requires https, except on loopback.
-	// Default: no login.
+	// authentication configures basic or bearer authentication. Requires https, except on
+	// loopback. Default: none.
 	Authentication *HTTPAuthenticationApplyConfiguration `json:"authentication,omitempty"`
-	// headers are sent with each request, such as a tenant's id or a vendor's key.
+	// headers are sent with each request, such as a tenant id or an API key.
 	Headers []HTTPHeaderApplyConfiguration `json:"headers,omitempty"`
-	// subjectStrategy names an event's subject: Topic is TOPIC-value, Record is the
-	// record's name, and TopicRecord is TOPIC-NAME. Default: Topic.
+	// subjectStrategy chooses an event's subject: TOPIC-value with Topic, the record name with
+	// Record, and TOPIC-NAME with TopicRecord. Default: Topic.
 	SubjectStrategy *string `json:"subjectStrategy,omitempty"`
 	// recordNameFrom provides the record's name. It also selects the branch of a top-level
 	// Avro union, and the message of a Protobuf file. Required with the strategies Record
 	// and TopicRecord.
 	RecordNameFrom *ValueSourceApplyConfiguration `json:"recordNameFrom,omitempty"`
-	// versions pins subjects to versions, each 1 or more. Default: the latest version of
-	// each subject.
+	// versions pins subjects to schema versions, which start at 1. Default: the latest version
+	// of each subject.
 	Versions map[string]int32 `json:"versions,omitempty"`
-	// avroInput is what the application writes for an Avro subject: JSON, which relays
-	// encode, or Binary, which they check and frame. Binary needs versions in v1beta1,
-	// because its bytes do not say which version wrote them. Default: JSON.
+	// avroInput is what the application writes for an Avro subject: JSON, which relays encode,
+	// or Binary, which they check and frame. Binary requires versions, because encoded Avro does
+	// not identify its schema. Default: JSON.
 	AvroInput *string `json:"avroInput,omitempty"`
 }
 

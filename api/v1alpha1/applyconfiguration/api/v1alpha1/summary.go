@@ -7,11 +7,11 @@ package v1alpha1
 //
 // Summary has no number that is not current: backlog keeps the last known ones.
 type SummaryApplyConfiguration struct {
-	// state is the worst of the conditions in a word: Stalled, NotReady, Outage, Unknown,
-	// Behind, Blocked, FailedEvents, Warning, Updating, Suspended or Publishing.
+	// state sums up the conditions in one word: Stalled, NotReady, Outage, Unknown, Behind,
+	// Blocked, FailedEvents, Warning, Updating, Suspended or Publishing.
 	State *string `json:"state,omitempty"`
-	// reason is the cause of state: the reason of the condition that explains it best, such
-	// as DatabaseUnreachable, BrokerUnreachable or CatchingUp.
+	// reason is the condition reason that best explains the state, such as DatabaseUnreachable,
+	// BrokerUnreachable or CatchingUp.
 	Reason *string `json:"reason,omitempty"`
 	// ordering is the ordering mode in effect: Key, or None if events may overtake each
 	// other.
@@ -23,8 +23,8 @@ type SummaryApplyConfiguration struct {
 	// oldestUnsentSeconds is backlog.oldestUnsentAgeSeconds. Absent while the backlog is
 	// unknown.
 	OldestUnsentSeconds *int64 `json:"oldestUnsentSeconds,omitempty"`
-	// drainSeconds is scaling.estimatedDrainSeconds. Present only while a backlog over its
-	// target drains as planned.
+	// drainSeconds is scaling.estimatedDrainSeconds. Present only while the backlog is over its
+	// target and draining as planned.
 	DrainSeconds *int64 `json:"drainSeconds,omitempty"`
 }
 

@@ -7,11 +7,11 @@ package v1alpha1
 //
 // TopicFrom derives the topic from each row.
 type TopicFromApplyConfiguration struct {
-	// column contains the topic. Rows with NULL go to spec.topic. Set either column or
+	// column is the column with the topic. Rows with NULL go to spec.topic. Set this or
 	// template.
 	Column *string `json:"column,omitempty"`
-	// template is a topic name in which each {column} is replaced by the row's value.
-	// Without a column, all rows go to that topic. Set either column or template.
+	// template is a topic name in which each {column} is replaced by the row's value. A template
+	// without placeholders sends all rows to one topic. Set this or column.
 	Template *string `json:"template,omitempty"`
 }
 

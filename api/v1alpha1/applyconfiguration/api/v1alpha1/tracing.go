@@ -7,9 +7,9 @@ package v1alpha1
 //
 // Tracing configures trace contexts and spans.
 type TracingApplyConfiguration struct {
-	// contextColumn contains the trace context, which relays send as headers: a W3C
-	// traceparent, a JSON object, or Java properties as in Debezium's tracingspancontext.
-	// Its type is text, json or jsonb. Default: only the event's own headers have a context.
+	// contextColumn is a text, json or jsonb column with the trace context, which relays send as
+	// headers. It can hold a W3C traceparent, a JSON object, or Java properties as in Debezium's
+	// tracingspancontext. Default: the context in the event's own headers.
 	ContextColumn *string `json:"contextColumn,omitempty"`
 	// collector receives a span for each event with a sampled context, from its insert to
 	// the broker's acknowledgement. Default: no spans.

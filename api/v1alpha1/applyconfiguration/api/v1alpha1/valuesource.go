@@ -7,11 +7,11 @@ package v1alpha1
 //
 // ValueSource provides a text for each event.
 type ValueSourceApplyConfiguration struct {
-	// column contains the text: text, uuid, a number or an enum.
+	// column is the column to read it from: text, uuid, a number or an enum.
 	Column *string `json:"column,omitempty"`
-	// header is the name of the event's header that contains the text.
+	// header is the event header to read it from.
 	Header *string `json:"header,omitempty"`
-	// value is a text that is the same for every event.
+	// value is a constant for all events.
 	Value *string `json:"value,omitempty"`
 }
 

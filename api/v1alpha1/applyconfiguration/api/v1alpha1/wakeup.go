@@ -7,9 +7,9 @@ package v1alpha1
 //
 // WakeUp configures how relays detect new rows.
 type WakeUpApplyConfiguration struct {
-	// mode is Auto, Poll or Notify. Auto uses the trigger relayfleet_wake, and polls without
-	// it or with database.pooling Transaction. Poll only polls. Notify listens to your own
-	// trigger, and cannot be combined with database.pooling Transaction. Default: Auto.
+	// mode is Auto, Poll or Notify. Auto uses the relayfleet_wake trigger, and falls back to
+	// polling without it or with database.pooling Transaction. Notify listens to a trigger of
+	// your own, and cannot be combined with database.pooling Transaction. Default: Auto.
 	Mode *string `json:"mode,omitempty"`
 	// channel is the NOTIFY channel of your insert trigger. Required with mode Notify, not
 	// allowed otherwise.
