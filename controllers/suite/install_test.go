@@ -75,7 +75,7 @@ func TestSupportedVersionsAreTheTestedOnes(t *testing.T) {
 		require.Contains(t, string(must(os.ReadFile("../../"+use.file))), use.text, use.file)
 	}
 	for name, versions := range supported {
-		require.Regexp(t, fmt.Sprintf(`(?i)\| %s \| %s \| [^|]+ \| %s \|`, name, versions.Oldest, versions.Newest),
+		require.Regexp(t, fmt.Sprintf(`(?i)\| %s \| %s \| %s \|`, name, versions.Oldest, versions.Newest),
 			string(must(os.ReadFile("../../docs/operations/upgrade.md"))))
 	}
 	oldest, newest := kubernetes.Oldest, kubernetes.Newest

@@ -46,6 +46,7 @@ func TestRelayDoesWhatThePageForTheDBASays(t *testing.T) {
 	release()
 	d.checkVacuum()
 	d.checkSpaceComesBack()
+	d.checkDropOfAPartition()
 	d.checkDeliberateError()
 	d.checkStatements()
 	d.checkProducerIDs(relay)
@@ -205,6 +206,7 @@ func (d *dba) checkSpaceComesBack() {
 			INSERT INTO outbox (payload) SELECT to_json(string_agg(md5(i::text), '')) FROM generate_series(1, 20000) AS i; ROLLBACK`)
 		d.exec("VACUUM outbox")
 		require.Greater(d.t, d.number("SELECT pg_table_size('outbox')"), 7*small, "neither the table nor its TOAST table is truncated")
+		require.Greater(d.t, d.number("SELECT pg_indexes_size('outbox')"), small, "VACUUM does not shrink the indexes")
 		require.Eventually(d.t, func() bool { // A relay's statement can keep the last dead rows for a moment.
 			psql := exec.CommandContext(d.t.Context(), "psql", "-X", "-v", "ON_ERROR_STOP=1", d.server.URL(d.topic, "postgres"))
 			psql.Stdin = strings.NewReader(guideBlock(d.t, block))
@@ -212,6 +214,26 @@ func (d *dba) checkSpaceComesBack() {
 		}, soon, often, block)
 		d.publish(1)
 	}
+}
+
+// checkDropOfAPartition lets psql go on after an error, as it does by default.
+func (d *dba) checkDropOfAPartition() {
+	d.exec(`CREATE SCHEMA monthly;
+		CREATE TABLE monthly.outbox (LIKE outbox INCLUDING DEFAULTS INCLUDING IDENTITY) PARTITION BY RANGE (created_at);
+		CREATE TABLE monthly.outbox_2026_11 PARTITION OF monthly.outbox FOR VALUES FROM ('2026-11-01') TO ('2026-12-01');
+		INSERT INTO monthly.outbox (created_at) VALUES ('2026-11-15')`)
+	for _, row := range []struct {
+		state          string
+		partitionsLeft int
+	}{{"attempts = NULL", 1}, {"failed_at = now()", 1}, {"failed_at = NULL, sent_at = now()", 0}} {
+		d.exec("UPDATE monthly.outbox SET " + row.state)
+		psql := exec.CommandContext(d.t.Context(), "psql", "-X", d.server.URL(d.topic, "postgres"))
+		psql.Stdin = strings.NewReader("SET search_path = monthly;\n" + guideBlock(d.t, "database/drop-partition"))
+		output, err := psql.CombinedOutput()
+		require.NoError(d.t, err, "%s", output)
+		require.Equal(d.t, row.partitionsLeft, d.number("SELECT count(*) FROM pg_class WHERE relname = 'outbox_2026_11'"), "%s: %s", row.state, output)
+	}
+	d.exec("DROP SCHEMA monthly CASCADE")
 }
 
 func (d *dba) checkDeliberateError() {

@@ -235,7 +235,7 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: an old snapshot keeps VACUUM from removing dead rows of the outbox'
-        description: Claims slow down and the table grows until the snapshot is released.
+        description: The table grows until the snapshot is released.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetoldsnapshot
     - alert: RelayfleetRowsNobodyTakes
       expr: |-
