@@ -148,6 +148,7 @@ func checkDemo(t *testing.T, setup scenario.Setup) {
 	require.NoError(t, err)
 	require.Zero(t, result.Verdict.Lost)
 	require.Empty(t, result.Verdict.Unexplained())
+	require.Equal(t, setup.Preset == settings.PresetQueue, result.Verdict.Ordered, "the order of each key was checked")
 	require.Greater(t, result.Verdict.Committed, int64(scenario.Burst))
 	require.Positive(t, result.ScaledOutAfter, "the fleet has grown")
 	t.Logf("more relays were decided %s after the burst had begun, the first of them published after %s", result.DecidedAfter, result.ScaledOutAfter)

@@ -13,6 +13,8 @@ type fleet interface {
 	state(ctx context.Context) (fleetState, error)
 	// killOne sends SIGKILL to a relay, which is then started again.
 	killOne(ctx context.Context) (exitCode int, err error)
+	// problems lists the fleet's warnings and anything worse. A healthy fleet has none.
+	problems(ctx context.Context) ([]string, error)
 	close()
 }
 

@@ -10,7 +10,7 @@ spec:
   mapping:
     preset: ${PRESET}
   delivery: ${DELIVERY}
-  leaseDurationSeconds: 10
+  leaseDurationSeconds: ${LEASE}
   batchSize: 20              # 1000 when unset
   database:
     uriFrom: {secretKeyRef: {name: orders-db-app, key: uri}}

@@ -3,6 +3,7 @@ package scenario
 import (
 	"context"
 	_ "embed"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -83,6 +84,31 @@ func (p *pods) killOne(ctx context.Context) (exitCode int, err error) {
 	return p.stack.Kill(ctx, p.setup.Name, names[0])
 }
 
+// problems asks the plugin, as a user would.
+func (p *pods) problems(ctx context.Context) ([]string, error) {
+	type problem struct{ Reason, Message string }
+	var status struct {
+		SummaryState, Reason, Message string
+		Problems                      []problem
+	}
+	out, err := p.stack.RunPlugin(ctx, "status", "orders", "-n", p.setup.Name, "-o", "json")
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal([]byte(out), &status); err != nil {
+		return nil, fmt.Errorf("read kubectl relayfleet status: %w", err)
+	}
+	// A fleet whose relays have not reported yet is Unknown, although it lists no problem.
+	if status.SummaryState != "Publishing" && len(status.Problems) == 0 {
+		status.Problems = []problem{{status.Reason, status.Message}}
+	}
+	var found []string
+	for _, listed := range status.Problems {
+		found = append(found, listed.Reason+": "+listed.Message)
+	}
+	return found, nil
+}
+
 // close leaves the relays running, for the user to look at.
 func (p *pods) close() { p.logs.Stop() }
 
@@ -114,6 +140,6 @@ func outboxRelay(s *stack.Stack, setup Setup, d stack.Database) string {
 	case d.CA == "":
 		tls = "{mode: Require}"
 	}
-	return strings.NewReplacer("${BROKERS}", strings.Join(s.PodBrokers, ", "), "${TLS}", tls,
+	return strings.NewReplacer("${BROKERS}", strings.Join(s.PodBrokers, ", "), "${TLS}", tls, "${LEASE}", fmt.Sprint(setup.lease().Seconds()),
 		"${NAMESPACE}", setup.Name, "${TOPIC}", setup.Topic, "${PRESET}", string(setup.Preset), "${DELIVERY}", string(setup.delivery())).Replace(ordersYAML)
 }

@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/load"
 	"github.com/relayfleet/relayfleet/test/kit/relays"
@@ -22,6 +24,8 @@ type processes struct {
 	setup    Setup
 	faults   *load.Faults
 	settings settings.Settings
+	// killed counts the killed relays, which are the first ones of started.
+	killed int
 
 	mu      sync.Mutex
 	started []*relays.Relay
@@ -35,10 +39,12 @@ func (p *processes) start(_ context.Context, database stack.Database) error {
 	}
 	p.settings = settings.Settings{
 		Fleet: settings.Fleet{Namespace: p.setup.Name, Name: "orders"}, Table: settings.Table(table), Topic: p.setup.Topic,
-		BatchSize: batchSize, LeaseDurationSeconds: int(lease.Seconds()), Delivery: p.setup.delivery(),
+		BatchSize: batchSize, LeaseDurationSeconds: int(p.setup.lease().Seconds()), Delivery: p.setup.delivery(),
 		Mapping:  settings.Mapping{Preset: p.setup.Preset},
 		Database: settings.Database{URIFile: uriFile, TLS: settings.TLS{CAFile: p.stack.Database().CAFile()}},
 		Kafka:    settings.Kafka{BootstrapServers: p.stack.Admin().Addresses},
+		// The resource of the demo on a cluster has the protection by default.
+		Destination: settings.Destination{Protect: new(true)},
 	}
 	return errors.Join(p.add(), p.add())
 }
@@ -75,7 +81,7 @@ func (p *processes) state(ctx context.Context) (fleetState, error) {
 }
 
 func (p *processes) killOne(ctx context.Context) (exitCode int, err error) {
-	relay := p.all()[0]
+	relay := p.all()[p.killed]
 	if err := relay.Signal(syscall.SIGKILL); err != nil {
 		return 0, err
 	}
@@ -83,7 +89,37 @@ func (p *processes) killOne(ctx context.Context) (exitCode int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	p.killed++
 	return exitCode, p.add()
+}
+
+// problems reads the relays' reports, from which an operator would make the status.
+func (p *processes) problems(ctx context.Context) (found []string, err error) {
+	for _, relay := range p.all()[p.killed:] {
+		r, err := relay.Report(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, text := range problemsIn(r) {
+			found = append(found, relay.Name+": "+text)
+		}
+	}
+	return found, nil
+}
+
+func problemsIn(r report.Report) (found []string) {
+	for _, health := range []report.Health{r.Database, r.Schema, r.Table, r.Broker} {
+		if health.Code != problem.OK {
+			found = append(found, string(health.Code))
+		}
+	}
+	if r.Publishing.IsNotPublishing() {
+		found = append(found, string(r.Publishing.Code))
+	}
+	if r.Ownership != nil && r.Ownership.CannotRecord {
+		found = append(found, "DestinationUnprotected")
+	}
+	return found
 }
 
 func (p *processes) close() {

@@ -1,5 +1,6 @@
 // Package scenario is the demo's script: a fleet publishes a shop's orders, scales out under a
-// burst, survives a killed relay, and scales in. Every event is checked.
+// burst, survives a killed relay, and scales in. At the end it checks every event, the order of
+// each key and the health of the fleet.
 package scenario
 
 import (
@@ -50,13 +51,17 @@ type runner struct {
 	result   Result
 }
 
-// Run runs the demo and prints its progress to w. A failed verdict is an error.
+// Run runs the demo and prints its progress to w. A failed verdict is an error, and so is a fleet
+// that ends with a warning.
 func Run(ctx context.Context, s *stack.Stack, setup Setup, w io.Writer) (Result, error) {
 	r := &runner{stack: s, setup: setup, out: w}
 	defer r.close()
 	err := service.Steps{Out: w}.Do("create table and topic, start relays", 6*time.Second, func() error { return r.open(ctx) })
 	if err == nil {
 		err = r.runUnderLoad(ctx)
+	}
+	if err == nil {
+		err = r.awaitHealthy(ctx)
 	}
 	return r.result, err
 }
@@ -107,7 +112,9 @@ func (r *runner) runUnderLoad(ctx context.Context) error {
 	producers.Wait()
 	if err == nil {
 		r.announce("checking every event")
-		r.result.Verdict, err = load.Checker{Tables: r.shop.tables, Faults: &r.faults, Lease: lease}.Await(ctx, time.Minute)
+		// In rows, a fleet keeps no order by default.
+		checker := load.Checker{Tables: r.shop.tables, Faults: &r.faults, Lease: r.setup.lease(), Ordered: r.shop.tables.ByShard()}
+		r.result.Verdict, err = checker.Await(ctx, time.Minute)
 	}
 	if n := len(r.result.Verdict.Duplicates); n > 0 && r.setup.delivery() == settings.ExactlyOnce {
 		err = errors.Join(err, fmt.Errorf("%d duplicates, although the delivery is ExactlyOnce", n))
@@ -187,7 +194,7 @@ func (r *runner) kill(ctx context.Context) (err error) {
 	if r.shop.tables.ByShard() {
 		r.announce("SIGKILL to a relay; the database frees its shards at once, and the other relay finishes its batches from the journal")
 	} else {
-		r.announce("SIGKILL to a relay; the rows that it holds wait for its lease of %s", lease)
+		r.announce("SIGKILL to a relay; the rows that it holds wait for its lease of %s", r.setup.lease())
 	}
 	defer r.faults.Begin("SIGKILL", "a relay")()
 	r.result.ExitCode, err = r.fleet.killOne(ctx)
@@ -210,6 +217,18 @@ func (r *runner) scaleIn(ctx context.Context) error {
 	err := r.awaitFleet(ctx, "the fleet shrinks", func(f fleetState) bool { return f.desired == 1 && f.ready == 1 })
 	if err == nil {
 		r.announce("scaled in to one relay")
+	}
+	return err
+}
+
+// awaitHealthy waits, because the status lags behind the relays by a sample and a poll.
+func (r *runner) awaitHealthy(ctx context.Context) error {
+	err := stack.Await(ctx, stepTimeout, "the fleet is healthy", func(ctx context.Context) (bool, string, error) {
+		problems, err := r.fleet.problems(ctx)
+		return len(problems) == 0, strings.Join(problems, "; "), err
+	})
+	if err == nil {
+		r.announce("the fleet is healthy and has no warnings")
 	}
 	return err
 }

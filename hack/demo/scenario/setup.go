@@ -1,6 +1,10 @@
 package scenario
 
-import "github.com/relayfleet/relayfleet/relay/settings"
+import (
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
 
 // Setup says where a run takes place. Runs with different names and topics can share a stack that
 // has its own cluster.
@@ -17,6 +21,16 @@ func (s Setup) delivery() settings.Delivery {
 		return settings.ExactlyOnce
 	}
 	return settings.AtLeastOnce
+}
+
+// lease is the default by shard, where a kill does not wait for it. In rows it does, so the lease
+// is shorter there. It must still cover the first send to a cold broker on a busy machine, or the
+// fleet keeps the warning LeaseTooShort for five to ten minutes.
+func (s Setup) lease() time.Duration {
+	if s.Preset == settings.PresetQueue {
+		return 30 * time.Second
+	}
+	return 15 * time.Second
 }
 
 // Demo is the setup that `make demo` shows.

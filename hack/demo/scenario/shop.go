@@ -5,7 +5,6 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/IBM/sarama"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -20,11 +19,8 @@ import (
 //go:embed slow.sql
 var slowSQL string
 
-const (
-	// lease and batchSize are those of orders.yaml.
-	lease     = 10 * time.Second
-	batchSize = 20
-)
+// batchSize is that of orders.yaml.
+const batchSize = 20
 
 var table = outbox.Table{Schema: "relayfleet_demo", Name: "outbox"}
 
@@ -65,6 +61,9 @@ func (s *shop) createTables(ctx context.Context, delivery settings.Delivery) err
 		return err
 	}
 	if err := s.tables.Create(ctx); err != nil {
+		return err
+	}
+	if err := s.tables.CreateDestinations(ctx); err != nil {
 		return err
 	}
 	if _, err := s.pool.Exec(ctx, slowSQL); err != nil || delivery != settings.ExactlyOnce {

@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,6 +11,13 @@ import (
 
 // Plugin is the kubectl plugin: a link to ManagerBinary in Dir.
 func (s *Stack) Plugin() string { return s.files.Path("kubectl-relayfleet") }
+
+// RunPlugin runs the plugin against this cluster, and returns its standard output.
+func (s *Stack) RunPlugin(ctx context.Context, args ...string) (string, error) {
+	plugin := s.Kubectl
+	plugin.Program = s.Plugin()
+	return plugin.Run(ctx, args...)
+}
 
 // PageCommand is the line for a shell that opens the plugin's page for this cluster.
 func (s *Stack) PageCommand() string {

@@ -74,24 +74,21 @@ type Verdict struct {
 	OutOfOrder, PassedBy, Skipped int64
 	// Scattered keys are in several partitions, between which there is no order.
 	Scattered int64
-	// CrossKeyDelay is the longest time by which an event trailed a later one of any key. No guarantee
-	// limits it.
-	CrossKeyDelay time.Duration
 	// LongestWait is that of any event; see Checker.LongestWaits.
 	LongestWait time.Duration
 	// Journal is only read with ExactlyOnce, and so are DoubtCauses, from the relays' logs.
 	Journal     Journal
 	DoubtCauses []string
 	// These are copied from the Checker.
-	MaySkip, ExactlyOnce bool
-	MayDoubt             int64
+	Ordered, MaySkip, ExactlyOnce bool
+	MayDoubt                      int64
 }
 
 // Check needs an idle system, because events in transit would count as lost. See Await.
 func (c Checker) Check(ctx context.Context) (Verdict, error) {
-	v := Verdict{MayFail: c.MayFail, MaySkip: c.MaySkip, ExactlyOnce: c.ExactlyOnce, MayDoubt: c.MayDoubt}
+	v := Verdict{MayFail: c.MayFail, Ordered: c.Ordered, MaySkip: c.MaySkip, ExactlyOnce: c.ExactlyOnce, MayDoubt: c.MayDoubt}
 	err := c.Tables.pool.QueryRow(ctx, c.Tables.sql(checkSQL)).Scan(&v.Committed, &v.Received, &v.Lost, &v.LostEvents,
-		&v.Phantoms, &v.PhantomEvents, &v.Unsent, &v.Failed, &v.Corrupt, &v.StaleWrites, &v.CrossKeyDelay)
+		&v.Phantoms, &v.PhantomEvents, &v.Unsent, &v.Failed, &v.Corrupt, &v.StaleWrites)
 	if err != nil {
 		return Verdict{}, fmt.Errorf("check: %w", err)
 	}
@@ -245,14 +242,11 @@ func (v Verdict) String() string {
 			fmt.Fprintf(&text, ", %s %d", more.what, more.count)
 		}
 	}
-	if v.CrossKeyDelay >= noticeable {
-		fmt.Fprintf(&text, ", order across keys off by up to %s (none is promised)", v.CrossKeyDelay.Round(100*time.Millisecond))
+	if v.Ordered && v.OutOfOrder+v.PassedBy+v.Skipped+v.Scattered == 0 {
+		text.WriteString(", every key in order")
 	}
 	return text.String()
 }
-
-// noticeable exceeds the usual skew between concurrent batches.
-const noticeable = time.Second
 
 // causes counts the duplicates per kind of fault.
 func (v Verdict) causes() string {

@@ -10,11 +10,6 @@ WITH unresolved AS MATERIALIZED (
     SELECT r.event_id
     FROM /*schema*/public.receipts AS r
     WHERE NOT EXISTS (SELECT 1 FROM /*schema*/public.orders AS o WHERE o.event_id = r.event_id)
-), overtaken AS MATERIALIZED (
-    -- How long each event was published after the earliest of all later-committed events, across keys.
-    SELECT r.published_at - min(r.published_at) OVER (ORDER BY o.id DESC ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS by
-    FROM /*schema*/public.orders AS o
-    JOIN /*schema*/public.receipts AS r USING (event_id)
 )
 SELECT (SELECT count(*) FROM /*schema*/public.orders) AS committed,
        (SELECT count(*) FROM /*schema*/public.receipts) AS received,
@@ -25,5 +20,4 @@ SELECT (SELECT count(*) FROM /*schema*/public.orders) AS committed,
        (SELECT count(*) FROM unresolved WHERE status <> 'FAILED') AS unsent,
        (SELECT count(*) FROM unresolved WHERE status = 'FAILED') AS failed,
        (SELECT count(*) FROM /*schema*/public.corrupt) AS corrupt,
-       (SELECT count(*) FROM /*schema*/public.stale_writes) AS stale_writes,
-       (SELECT GREATEST(max(by), '0') FROM overtaken) AS overtaken;
+       (SELECT count(*) FROM /*schema*/public.stale_writes) AS stale_writes;

@@ -168,7 +168,7 @@ func TestBurstDeliveredOncePasses(t *testing.T) {
 	f.settle()
 	v := f.verdict()
 	require.NoError(t, v.Err())
-	require.Equal(t, "committed 300, received 300, lost 0, phantoms 0, duplicates 0", v.String())
+	require.Equal(t, "committed 300, received 300, lost 0, phantoms 0, duplicates 0, every key in order", v.String())
 	require.Equal(t, load.Consumed{Deliveries: 300}, consumer.Consumed())
 }
 
@@ -220,7 +220,7 @@ func TestOnlyAFaultWithinALeaseExplainsADuplicate(t *testing.T) {
 	f.faults.Add(load.Fault{Kind: "kill", Target: "relay-1", Began: v.Duplicates[0].Earlier, Ended: v.Duplicates[0].Earlier})
 	v = f.verdict()
 	require.NoError(t, v.Err())
-	require.Equal(t, "committed 5, received 5, lost 0, phantoms 0, duplicates 1 (kill: 1)", v.String())
+	require.Equal(t, "committed 5, received 5, lost 0, phantoms 0, duplicates 1 (kill: 1), every key in order", v.String())
 }
 
 func TestDuplicateIsAttributedToTheFaultThatLasts(t *testing.T) {
@@ -285,21 +285,26 @@ func TestOutOfOrderEventIsDetected(t *testing.T) {
 	f.publish(rows[0], rows[2], rows[1], rows[3], rows[1])
 	f.settle()
 	require.Eventually(t, func() bool { return len(f.verdict().Duplicates) == 1 }, 30*time.Second, 50*time.Millisecond)
-	require.EqualValues(t, 1, f.verdict().OutOfOrder, "a repeat of an earlier event is not an inversion")
+	v := f.verdict()
+	require.EqualValues(t, 1, v.OutOfOrder, "a repeat of an earlier event is not an inversion")
+	require.ErrorContains(t, v.Err(), "1 events came after a later one of their key")
+	require.NotContains(t, v.String(), "every key in order")
 }
 
-func TestReorderingAcrossKeysIsMeasured(t *testing.T) {
+func TestReorderingAcrossKeysPasses(t *testing.T) {
 	f := newFixture(t)
 	require.NoError(t, load.NewProducer(f.tables, load.Plan{Writers: 1}).Burst(t.Context(), 4))
 	f.consume()
-	rows, now := f.unsent(), time.Now()
-	f.publishAt(now, rows[0], rows[2])
-	f.publishAt(now.Add(5*time.Second), rows[1])
-	f.publishAt(now.Add(7*time.Second), rows[3])
+	rows := f.unsent()
+	f.publish(rows[3], rows[2], rows[1], rows[0])
 	f.settle()
 	v := f.verdict()
-	require.Equal(t, 5*time.Second, v.CrossKeyDelay)
-	require.Contains(t, v.String(), "order across keys off by up to 5s")
+	require.NoError(t, v.Err())
+	require.Contains(t, v.String(), "every key in order")
+
+	unchecked, err := load.Checker{Tables: f.tables}.Check(t.Context())
+	require.NoError(t, err)
+	require.NotContains(t, unchecked.String(), "order", "the verdict claims only what was checked")
 }
 
 func TestSkippedEventOfKeyIsDetected(t *testing.T) {

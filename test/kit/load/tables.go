@@ -11,7 +11,9 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -72,9 +74,19 @@ func (t Tables) Create(ctx context.Context) error {
 	if t.payload != "" {
 		table += "ALTER TABLE " + t.outbox.SQL() + " ALTER payload TYPE " + t.payload + " USING NULL;\n"
 	}
-	ddl := "CREATE SCHEMA IF NOT EXISTS " + t.schema() + ";\n" + table + t.sql(tablesSQL)
-	if _, err := t.pool.Exec(ctx, ddl); err != nil {
+	statements := "CREATE SCHEMA IF NOT EXISTS " + t.schema() + ";\n" + table + t.sql(tablesSQL)
+	if _, err := t.pool.Exec(ctx, statements); err != nil {
 		return fmt.Errorf("create the load's tables: %w", err)
+	}
+	return nil
+}
+
+// CreateDestinations adds the table in which a protected fleet records its destination. Without
+// it, such a fleet publishes with the warning DestinationUnprotected.
+func (t Tables) CreateDestinations(ctx context.Context) error {
+	destinations := outbox.Table{Schema: t.outbox.Schema, Name: sqlstore.DestinationTableName}
+	if _, err := t.pool.Exec(ctx, ddl.OwnTable(destinations)); err != nil {
+		return fmt.Errorf("create the table of destinations: %w", err)
 	}
 	return nil
 }
