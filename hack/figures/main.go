@@ -2,7 +2,7 @@
 // docs/benchmarks.json.
 //
 // A table replaces the lines between "<!-- figures: NAME -->" and "<!-- end of figures -->" in
-// docs/benchmarks.md. Run the command in the repository's root; hack/generate.sh does.
+// README.md or docs/benchmarks.md. Run the command in the repository's root; hack/generate.sh does.
 package main
 
 import (
@@ -18,10 +18,9 @@ import (
 	"github.com/relayfleet/relayfleet/test/bench/results"
 )
 
-const (
-	resultsFile = "docs/benchmarks.json"
-	pageFile    = "docs/benchmarks.md"
-)
+const resultsFile = "docs/benchmarks.json"
+
+var pages = []string{"README.md", "docs/benchmarks.md"}
 
 var markedTable = regexp.MustCompile(`(?s)(<!-- figures: ([a-z-]+) -->\n).*?(<!-- end of figures -->)`)
 
@@ -38,7 +37,7 @@ func main() {
 	}
 }
 
-// generate returns the text of each chart and of the page, by its path from root.
+// generate returns the text of each chart and page, by its path from root.
 func generate(root string) (map[string]string, error) {
 	run, err := results.Read(filepath.Join(root, resultsFile))
 	if err != nil {
@@ -53,16 +52,18 @@ func generate(root string) (map[string]string, error) {
 		"docs/images/chart-database-cpu.svg": databaseCPUChart(run).svg(),
 	}
 	unplaced := tables(run)
-	text, err := os.ReadFile(filepath.Join(root, pageFile))
-	if err != nil {
-		return nil, err
-	}
-	files[pageFile], err = placeTables(string(text), unplaced)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", pageFile, err)
+	for _, page := range pages {
+		text, err := os.ReadFile(filepath.Join(root, page))
+		if err != nil {
+			return nil, err
+		}
+		files[page], err = placeTables(string(text), unplaced)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", page, err)
+		}
 	}
 	if len(unplaced) > 0 {
-		return nil, fmt.Errorf("%s has no marker for the tables %v", pageFile, slices.Sorted(maps.Keys(unplaced)))
+		return nil, fmt.Errorf("no page has a marker for the tables %v", slices.Sorted(maps.Keys(unplaced)))
 	}
 	return files, nil
 }

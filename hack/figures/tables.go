@@ -39,6 +39,8 @@ func (t *table) markdown() string {
 // tables returns every table by the name in its marker.
 func tables(run results.Run) map[string]table {
 	return map[string]table{
+		"summary":      summaryTable(run),
+		"inserts":      insertsTable(run),
 		"drain":        drainTable(run),
 		"latency":      byRate(run, "p50 / p99, ms", percentiles),
 		"database-cpu": byRate(run, "database CPU, ms/s", func(r results.Rate) string { return measured(r.DatabaseCPUMsPerSecond) }),
@@ -52,6 +54,41 @@ func tables(run results.Run) map[string]table {
 		"takeover":     takeoverTable(run),
 		"method":       methodTable(run),
 	}
+}
+
+// summaryTable is the README's. It has a column for each contender but the single relay.
+func summaryTable(run results.Run) table {
+	shown := []results.Contender{results.TwoRelays, results.DebeziumExactlyOnce, results.Debezium, results.TwoPollers}
+	t := newTable("")
+	for _, c := range shown {
+		t.header = append(t.header, names[c])
+	}
+	add := func(title string, cellOf func(results.Contender) string) {
+		cells := []string{title}
+		for _, c := range shown {
+			cells = append(cells, cellOf(c))
+		}
+		t.add(cells...)
+	}
+	for _, rate := range []int{20, 200} {
+		add("latency at "+results.RateName(rate)+", p50 / p99, ms", func(c results.Contender) string { return percentiles(run.RateOf(c, rate)) })
+	}
+	add("database CPU at 200 commits/s, ms/s", func(c results.Contender) string { return measured(run.RateOf(c, 200).DatabaseCPUMsPerSecond) })
+	add("draining a backlog, events/s", func(c results.Contender) string { return measured(run.DrainOf(c).EventsPerSecond) })
+	add("memory per process, MB", func(c results.Contender) string { return measured(run.DrainOf(c).PeakMB) })
+	return t
+}
+
+func insertsTable(run results.Run) table {
+	titles := map[results.InsertTable]string{
+		results.QueueTable: "Relayfleet's table", results.QueueWithoutTrigger: "the same without the trigger",
+		results.PollerTable: "the poller's table", results.DebeziumTable: "Debezium's table",
+	}
+	t := newTable("one INSERT, µs", "prepared", "not prepared")
+	for _, i := range run.Inserts {
+		t.add(titles[i.Table], measured(i.PreparedMicroseconds), measured(i.UnpreparedMicroseconds))
+	}
+	return t
 }
 
 // byRate has a row for each contender, and a column for each steady rate.

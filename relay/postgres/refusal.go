@@ -83,7 +83,7 @@ func (db *DB) noteRefusal(err error, took time.Duration) bool {
 	// attempt, so that such attempts take at most a tenth of the time.
 	previous := db.refusal.Swap(&refusal{cause, time.Now().Add(refusalPause + 10*took)})
 	if previous == nil || previous.cause.Code != cause.Code {
-		db.config.Log.Warn("no further connection, work continues on the open ones", "dependency", "database", "code", cause.Code, "error", cause)
+		db.config.Log.Warn("cannot open another connection, continuing with the open ones", "dependency", "database", "code", cause.Code, "error", cause)
 	}
 	return true
 }

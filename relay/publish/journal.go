@@ -19,7 +19,7 @@ import (
 const (
 	causeRefused   = "the broker refused a batch that may have been sent before"
 	causeUnshaped  = "an event of a batch that may have been sent before no longer fits its schema or the settings"
-	causeRebuilt   = "the cluster or the topic was made anew"
+	causeRebuilt   = "the cluster or the topic was recreated"
 	causeRerouted  = "the settings name another topic for an event of a batch that may have been sent before"
 	causeWithdrawn = "the topic was deleted, or the relay may no longer use it"
 )

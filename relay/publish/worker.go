@@ -51,7 +51,7 @@ func isRefusedLogin(p *problem.Problem) bool {
 
 func (w *Worker) noteRefusal(found *problem.Problem) {
 	if found.Code != w.refused {
-		w.own.config.Log.Warn("no further connection, the open ones are tried", "dependency", "broker", "code", found.Code, "error", found)
+		w.own.config.Log.Warn("cannot open another connection, trying the open ones", "dependency", "broker", "code", found.Code, "error", found)
 	}
 	w.refused, w.retryAt = found.Code, time.Now().Add(reconnectPause)
 }

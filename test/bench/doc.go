@@ -87,6 +87,8 @@
 //	drain     rate and memory with a backlog of BENCH_EVENTS, of the single relays too;
 //	          'no standby, Avro' encodes orders of the same size, with 20 values each
 //	writers   commits/s of 32 writers for 3 s beside a single relay, with the trigger and without
+//	inserts   the time of the application's INSERT of one event into each contender's table, from one
+//	          connection, without a relay and without waiting for the disk
 //	kills     once: lost events, duplicates and events out of order after three SIGKILLs and
 //	          restarts in a drain of three quarters of BENCH_EVENTS with 1,000 keys; pollers are
 //	          killed in turn, and an event that Debezium loses does not fail the run

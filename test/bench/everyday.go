@@ -127,6 +127,7 @@ func (d *ordinaryDay) measure(ctx context.Context) error {
 	run(d.quietFleets, quietPart)
 	run(d.drains, drainPart)
 	run(d.triggerCost, writersPart)
+	run(d.insertCosts, insertsPart)
 	run(d.kills, killsPart) // It is last, because it leaves Debezium cold.
 	d.print(judge(d.results).sheet)
 	d.results.Finished = ctx.Err() == nil

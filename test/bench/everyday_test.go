@@ -54,7 +54,7 @@ func TestTargetsOfTheRecommendedSetup(t *testing.T) {
 		Takeover: []results.Takeover{
 			{Signal: results.Kill, LongestSeconds: 0.2}, {Signal: results.CleanStop, MedianSeconds: 0.05, LongestSeconds: 0.2},
 		},
-		Drain: []results.Drain{{Contender: results.TwoRelays, PeakMB: 68}},
+		Drain: []results.Drain{{Contender: results.TwoRelays, PeakMB: 64}},
 	}
 	require.Equal(t, `### Targets
 
@@ -70,7 +70,7 @@ func TestTargetsOfTheRecommendedSetup(t *testing.T) {
 | database CPU at 200 commits/s, times Debezium's without exactly once | at most 1.75 | 1.75 | met |
 | longest wait after SIGKILL in any run, s | at most 0.3 | 0.20 | met |
 | longest wait after SIGTERM in any run, s | at most 0.1 | 0.20 | missed |
-| peak memory, MB | at most 68 | 68.0 | met |
+| peak memory, MB | at most 64 | 64.0 | met |
 `, judge(run).String())
 }
 

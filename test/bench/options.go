@@ -59,13 +59,14 @@ const (
 	quietPart    = "quiet"
 	drainPart    = "drain"
 	writersPart  = "writers"
+	insertsPart  = "inserts"
 	killsPart    = "kills"
 	cpuPart      = "cpu"
 	distancePart = "distance"
 )
 
 var partsOf = map[string][]string{
-	everyday: {ratesPart, takeoverPart, singlePart, quietPart, drainPart, writersPart, killsPart},
+	everyday: {ratesPart, takeoverPart, singlePart, quietPart, drainPart, writersPart, insertsPart, killsPart},
 	scaling:  {cpuPart, distancePart},
 }
 

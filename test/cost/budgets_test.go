@@ -75,17 +75,6 @@ var idleBudgets = []idleBudget{
 // while the other relay publishes 66 commits a second. Eight of the round trips are heartbeats.
 const sparePerSecond = 25
 
-// writeBudgets limit what a relay writes for each event, in batches of one event and in a drain.
-// Single events use up to 25 more transaction ids in a run, so their limits lie just below one more
-// id per batch.
-var writeBudgets = []struct {
-	delivery      settings.Delivery
-	single, drain writes
-}{
-	{settings.AtLeastOnce, writes{150, 1.9}, writes{75, 0.005}},
-	{settings.ExactlyOnce, writes{850, 2.9}, writes{125, 0.01}},
-}
-
 // The bounds of bad days.
 const (
 	// maxGrowth limits the buffers per event and per idle second at ten times the dead rows.

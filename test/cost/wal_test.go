@@ -1,3 +1,5 @@
+//go:build verify
+
 package cost
 
 import (
@@ -17,6 +19,17 @@ const (
 	singleCommits = 100
 	backlogEvents = 8_000
 )
+
+// writeBudgets limit what a relay writes for each event, in batches of one event and in a drain.
+// Single events use up to 25 more transaction ids in a run, so their limits lie just below one more
+// id per batch.
+var writeBudgets = []struct {
+	delivery      settings.Delivery
+	single, drain writes
+}{
+	{settings.AtLeastOnce, writes{150, 1.9}, writes{75, 0.005}},
+	{settings.ExactlyOnce, writes{850, 2.9}, writes{125, 0.01}},
+}
 
 // The figures are in docs/operations/database.md#wal-and-transaction-ids. WAL and transaction ids
 // belong to the whole server, so the cases take turns on a server of their own.

@@ -100,12 +100,6 @@ func TestCitedNamesExist(t *testing.T) {
 	}
 }
 
-func TestReadmeExampleIsTheQuickstartSample(t *testing.T) {
-	blocks := parse("README.md", text(t, "README.md")).Blocks
-	i := slices.IndexFunc(blocks, func(b Block) bool { return b.Language == "yaml" })
-	require.YAMLEq(t, text(t, "config/samples/orders.yaml"), blocks[i].Code)
-}
-
 func checkLink(t *testing.T, source, link string) {
 	t.Helper()
 	file, anchor, _ := strings.Cut(link, "#")

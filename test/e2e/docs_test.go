@@ -5,6 +5,7 @@ package e2e
 import (
 	"fmt"
 	"maps"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,8 +17,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/docs"
 )
 
-// TestDocs follows docs/guides/provision.md with the README's example, and then the other pages
-// on that fleet.
+// TestDocs sets a fleet up by hand, as docs/guides/provision.md says, and then follows the other
+// pages on that fleet.
 func TestDocs(t *testing.T) {
 	needCluster(t)
 	s := newDocsShell(t)
@@ -72,7 +73,7 @@ func (s *docsShell) prepareQuickstart(name string) {
 	for _, table := range []string{"relayfleet_crashes", "relayfleet_replay", "relayfleet_journal", "relayfleet_destination"} { // The quickstart gives them their own schema.
 		s.replace(" "+table, " relayfleet."+table)
 	}
-	s.write("config/samples/orders.yaml", strings.ReplaceAll(s.code("readme/example"), "kafka-bootstrap:9092", testStack.PodBrokers[0]))
+	s.write("config/samples/orders.yaml", strings.ReplaceAll(s.sample(), "kafka-bootstrap:9092", testStack.PodBrokers[0]))
 	s.replace("kafka-bootstrap:9092", testStack.Broker().Addresses()[0])
 	s.write("relay.yaml", s.code("standalone/settings"))
 
@@ -86,6 +87,14 @@ func (s *docsShell) prepareQuickstart(name string) {
 	s.requireOutput(s.run("quickstart/secrets"), "quickstart/secrets-output")
 	s.requireOutput(s.run("quickstart/table"), "quickstart/table-output")
 	s.requireOutput(s.run("quickstart/topic"), "quickstart/topic-output")
+}
+
+// sample returns the OutboxRelay of the setup by hand, with the test's names.
+func (s *docsShell) sample() string {
+	s.t.Helper()
+	text, err := os.ReadFile("../../config/samples/orders.yaml")
+	require.NoError(s.t, err)
+	return strings.NewReplacer(s.replacements...).Replace(string(text))
 }
 
 // requireOutput compares what a command has printed with the block that shows it.
@@ -111,7 +120,7 @@ func (s *docsShell) checkManifests() {
 		"ordering/spec", "scaling/spec", "monitoring/spec",
 	} {
 		var fleet, fields map[string]any
-		require.NoError(s.t, yaml.UnmarshalStrict([]byte(s.code("readme/example")), &fleet))
+		require.NoError(s.t, yaml.UnmarshalStrict([]byte(s.sample()), &fleet))
 		require.NoError(s.t, yaml.UnmarshalStrict([]byte(s.code(name)), &fields))
 		maps.Copy(fleet["spec"].(map[string]any), fields)
 		fleet["metadata"].(map[string]any)["name"] = strings.ReplaceAll(name, "/", "-")

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -40,10 +41,18 @@ func TestReadmeRowIsPublished(t *testing.T) {
 	t.Parallel()
 	l := newLaptop(t)
 	l.relay("--create", "--drain").requireExit(0)
-	l.exec("CREATE TABLE orders AS SELECT 7 AS id, false AS paid")
 	l.exec(guideBlock(t, "readme/insert"))
 	l.relay("--drain").requireExit(0)
 	l.inClone(t.TempDir(), "kcat -C -b localhost:9092 -t orders -c 1").requireExit(0, `{"paid": true}`)
+}
+
+func TestReadmeExampleIsValid(t *testing.T) {
+	t.Parallel()
+	needServers(t)
+	validate := exec.CommandContext(t.Context(), binary, "validate", "-")
+	validate.Stdin = strings.NewReader(guideBlock(t, "readme/example"))
+	output, err := validate.CombinedOutput()
+	require.NoError(t, err, "%s", output)
 }
 
 func TestDrainByVariablesPublishesAnEvent(t *testing.T) {

@@ -33,6 +33,7 @@ type Run struct {
 	Rates       []Rate       `json:"rates,omitempty"`
 	Idle        []Idle       `json:"idle,omitempty"`
 	TriggerCost *TriggerCost `json:"triggerCost,omitempty"`
+	Inserts     []Insert     `json:"inserts,omitempty"`
 	Drain       []Drain      `json:"drain,omitempty"`
 	Takeover    []Takeover   `json:"takeover,omitempty"`
 	Kills       []Kills      `json:"kills,omitempty"`
@@ -170,6 +171,24 @@ type Idle struct {
 type TriggerCost struct {
 	WithTriggerPerSecond    float64 `json:"withTriggerPerSecond"`
 	WithoutTriggerPerSecond float64 `json:"withoutTriggerPerSecond"`
+}
+
+// InsertTable identifies the table of a contender.
+type InsertTable string
+
+// The tables whose INSERT is measured.
+const (
+	QueueTable          InsertTable = "queue"
+	QueueWithoutTrigger InsertTable = "queue_without_trigger"
+	PollerTable         InsertTable = "poller"
+	DebeziumTable       InsertTable = "debezium"
+)
+
+// Insert is the median time of the application's INSERT of one event, with its round trip.
+type Insert struct {
+	Table                  InsertTable `json:"table"`
+	PreparedMicroseconds   float64     `json:"preparedMicroseconds"`
+	UnpreparedMicroseconds float64     `json:"unpreparedMicroseconds"`
 }
 
 // Drain is how a contender publishes a backlog. Memory is that of its largest replica.
