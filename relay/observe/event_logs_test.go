@@ -105,7 +105,7 @@ func TestEventLinesAreLimitedAndTheRestIsCounted(t *testing.T) {
 
 		time.Sleep(time.Second)
 		synctest.Wait()
-		require.Regexp(t, `(?s)left out" lines=30 .*left out" lines=7 `, text.String())
+		require.Regexp(t, `(?s)lines omitted" lines=30 .*lines omitted" lines=7 `, text.String())
 		observe(settledAs(event.Retry, 2))
 		require.Equal(t, 102, strings.Count(text.String(), "will be retried"))
 	})
@@ -132,7 +132,7 @@ func TestTopicThatRefusesEverythingMakesAFewLinesAMinute(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
 		require.Contains(t, text.String(), "batches=1199 events=1199 published=0 refused=1199 ")
-		require.Contains(t, text.String(), `left out" lines=1196 `)
+		require.Contains(t, text.String(), `lines omitted" lines=1196 `)
 		require.Equal(t, 5+2+2, strings.Count(text.String(), "\n"), text.String())
 	})
 }
