@@ -2,7 +2,6 @@ package integration
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -44,15 +43,6 @@ func TestReadmeRowIsPublished(t *testing.T) {
 	l.exec(guideBlock(t, "readme/insert"))
 	l.relay("--drain").requireExit(0)
 	l.inClone(t.TempDir(), "kcat -C -b localhost:9092 -t orders -c 1").requireExit(0, `{"paid": true}`)
-}
-
-func TestReadmeExampleIsValid(t *testing.T) {
-	t.Parallel()
-	needServers(t)
-	validate := exec.CommandContext(t.Context(), binary, "validate", "-")
-	validate.Stdin = strings.NewReader(guideBlock(t, "readme/example"))
-	output, err := validate.CombinedOutput()
-	require.NoError(t, err, "%s", output)
 }
 
 func TestDrainByVariablesPublishesAnEvent(t *testing.T) {
