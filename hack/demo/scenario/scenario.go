@@ -175,6 +175,7 @@ func (r *runner) scaleOut(ctx context.Context) error {
 			r.result.DecidedAfter = time.Since(began)
 		}
 		if sample, err := r.live.Sample(ctx); err == nil && sample.Unsent < minBacklog {
+			r.announce("%d more orders, to keep a backlog", minBacklog)
 			_ = r.producer.Burst(ctx, minBacklog) // The next round tries again.
 		}
 		return f.ready > 1 && r.areBothWorking(ctx)
