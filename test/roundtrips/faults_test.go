@@ -69,14 +69,16 @@ type passage struct {
 	isStruck bool
 }
 
-// delaySend holds the batches of phaseSpread for longer than the second after which a relay asks
-// for help.
+// sendDelays hold the batches of a phase. A relay asks for help after a second, and renews a lease
+// after a third of it.
+var sendDelays = map[string]time.Duration{phaseSpread: 1200 * time.Millisecond, phaseRenewal: lease/3 + time.Second}
+
 func (f *fleet) delaySend(trip testnet.RoundTrip) {
 	f.mu.Lock()
-	isSlow := f.phase == phaseSpread && f.struckAt.IsZero()
+	delay, hasStruck := sendDelays[f.phase], !f.struckAt.IsZero()
 	f.mu.Unlock()
-	if isSlow && slices.Contains(trip.Names, "Produce") {
-		time.Sleep(1200 * time.Millisecond)
+	if !hasStruck && slices.Contains(trip.Names, "Produce") {
+		time.Sleep(delay)
 	}
 }
 

@@ -62,6 +62,7 @@ func requireChangesOfRole(t *testing.T, cases []faultCase) {
 		require.True(t, slices.ContainsFunc(cases, isIt), "the scenario has no %s/%s", phase, name)
 	}
 	requireCase(anyPhase, "sequence_position")
+	requireCase(anyPhase, "guard,ownership_guard,version") // This is the renewal of a lease.
 	for phase, names := range changesOfRole {
 		for _, name := range names {
 			requireCase(phase, name)

@@ -27,14 +27,15 @@ var (
 	batchScenario = slices.Concat(shortScenario, []step{(*fleet).join, (*fleet).takeOver, (*fleet).rest})
 	handOverSteps = []step{(*fleet).join, (*fleet).standBy, (*fleet).handOver}
 	spreadSteps   = []step{(*fleet).join, (*fleet).spread}
+	renewalSteps  = []step{(*fleet).renew}
 )
 
 // wholeScenario has every round trip of the mode.
 func (m mode) wholeScenario() []step {
 	if m.preset != settings.PresetQueue {
-		return batchScenario
+		return slices.Concat(batchScenario, renewalSteps)
 	}
-	return slices.Concat(batchScenario, handOverSteps, spreadSteps)
+	return slices.Concat(batchScenario, handOverSteps, spreadSteps, renewalSteps)
 }
 
 // scenarioOf leaves out the steps that have nothing to do with a case.
@@ -67,6 +68,7 @@ const (
 	// phaseSpread ends when the relay that is behind releases the solo lock. In phaseShare it gives
 	// shards up.
 	phaseSpread, phaseShare = "spread", "share"
+	phaseRenewal            = "renewal"
 	// phaseOther has the batches that differ in nothing from those of phaseBatches.
 	phaseOther = "other"
 	// No fault strikes in these.
@@ -258,6 +260,11 @@ func (f *fleet) spread(ctx context.Context) error {
 		}
 		return false, f.publish(ctx, phaseSpread, onAllKeys(batchSize+1))
 	})
+}
+
+// renew publishes a batch that the broker holds for so long (delaySend) that its lease is renewed.
+func (f *fleet) renew(ctx context.Context) error {
+	return f.publish(ctx, phaseRenewal, onAllKeys(1)[:1])
 }
 
 // restFor is longer than the period of every task that a relay runs more than once a minute.
