@@ -82,23 +82,6 @@ func everyFieldIsBounded(t *testing.T, k kind) {
 	})
 }
 
-// row is a line of the reference's table of spec.
-type row struct{ bounds, unset string }
-
-func (k kind) specRows(t *testing.T) map[string]row {
-	t.Helper()
-	_, section, found := strings.Cut(reference(t), "\n## "+k.spec+"\n")
-	require.True(t, found)
-	section, _, _ = strings.Cut(section, "\n##")
-	rows := map[string]row{}
-	for line := range strings.Lines(section) {
-		if cells := strings.Split(strings.TrimSpace(line), "|"); len(cells) == 7 && strings.HasPrefix(cells[1], " `") {
-			rows[strings.Trim(cells[1], " `")] = row{bounds: cells[2] + cells[3], unset: strings.TrimSpace(cells[4])}
-		}
-	}
-	return rows
-}
-
 // bounds are the least and greatest value, length or count that the schema allows.
 func bounds(s apiextensionsv1.JSONSchemaProps) (low, high int64, bounded bool) {
 	for _, b := range []struct{ low, high *int64 }{
@@ -138,7 +121,7 @@ func TestTheReferenceHasEveryBound(t *testing.T) {
 
 func boundsAreSaid(t *testing.T, k kind) {
 	t.Helper()
-	rows := k.specRows(t)
+	rows := documentedRows(t, k.spec)
 	eachField(k.specSchema(t), "", func(path string, s apiextensionsv1.JSONSchemaProps, required bool) {
 		line := rows[path]
 		for _, value := range s.Enum {

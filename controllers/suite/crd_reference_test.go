@@ -1,8 +1,10 @@
 package suite
 
 import (
+	"maps"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,8 +19,8 @@ func TestReferenceListsEveryField(t *testing.T) {
 	forEachKind(t, func(t *testing.T, k kind) {
 		t.Helper()
 		schema := k.schema(t)
-		require.ElementsMatch(t, fieldsOf(schema.Properties["spec"], ""), documentedFields(t, k.spec))
-		require.ElementsMatch(t, fieldsOf(schema.Properties["status"], ""), documentedFields(t, k.status))
+		require.ElementsMatch(t, fieldsOf(schema.Properties["spec"], ""), slices.Collect(maps.Keys(documentedRows(t, k.spec))))
+		require.ElementsMatch(t, fieldsOf(schema.Properties["status"], ""), slices.Collect(maps.Keys(documentedRows(t, k.status))))
 	})
 }
 
@@ -41,23 +43,32 @@ func reference(t *testing.T) string {
 	return string(data)
 }
 
-// documentedFields lists the fields under a heading. If the type of a field links to another
-// section, the fields of that section count as its children.
-func documentedFields(t *testing.T, heading string) []string {
+// row is a line of a table of fields.
+type row struct{ bounds, unset string }
+
+var linkToType = regexp.MustCompile(`^ \[(\w+)\]\(#`)
+
+// documentedRows returns the rows under a heading, by field. If the type of a field links to
+// another section, the fields of that section count as its children.
+func documentedRows(t *testing.T, heading string) map[string]row {
 	t.Helper()
 	_, section, found := strings.Cut(reference(t), "# "+heading+"\n")
 	require.True(t, found, heading)
 	section, _, _ = strings.Cut(section, "\n##")
-	var fields []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (?:\\[(\\w+)\\]\\(#)?").FindAllStringSubmatch(section, -1) {
-		field, linkedType := row[1], row[2]
-		fields = append(fields, field)
-		if linkedType == "" {
+	rows := map[string]row{}
+	for line := range strings.Lines(section) {
+		if !strings.HasPrefix(line, "| `") {
 			continue
 		}
-		for _, child := range documentedFields(t, linkedType) {
-			fields = append(fields, field+"."+child)
+		cells := strings.Split(line, "|")
+		field := strings.Trim(cells[1], " `")
+		require.NotContains(t, rows, field)
+		rows[field] = row{bounds: cells[2] + cells[3], unset: strings.TrimSpace(cells[4])}
+		if link := linkToType.FindStringSubmatch(cells[2]); link != nil {
+			for child, r := range documentedRows(t, link[1]) {
+				rows[field+"."+child] = r
+			}
 		}
 	}
-	return fields
+	return rows
 }
