@@ -121,15 +121,18 @@ func requireWithin(t *testing.T, all []traffic, maxStatements, maxRoundTrips, ma
 }
 
 // recordTraffic puts a proxy before the database. take returns the traffic since its previous call.
+//
+// It leaves out the peeks at the sequence. They follow the clock, so their number between two
+// commits depends on the speed of the machine.
 func (f *fixture) recordTraffic() (take func() traffic) {
 	var (
 		mu           sync.Mutex
 		transactions [][]string
 		requests     atomic.Int64
-		taken        int
+		unnamedTaken int
 	)
 	proxy := testnet.NewStatementProxy(f.t, f.Server.Address(), func(tx testnet.Transaction) error {
-		if tx.Stage == testnet.BeforeStatements {
+		if tx.Stage == testnet.BeforeStatements && !slices.Equal(tx.Statements, []string{"sequence_position"}) {
 			mu.Lock()
 			defer mu.Unlock()
 			transactions = append(transactions, tx.Statements)
@@ -145,8 +148,9 @@ func (f *fixture) recordTraffic() (take func() traffic) {
 	return func() traffic {
 		mu.Lock()
 		defer mu.Unlock()
-		c := traffic{transactions, proxy.RoundTrips() - taken, int(requests.Swap(0))}
-		transactions, taken = nil, taken+c.roundTrips
+		unnamed := proxy.UnnamedRoundTrips() - unnamedTaken
+		c := traffic{transactions, len(transactions) + unnamed, int(requests.Swap(0))}
+		transactions, unnamedTaken = nil, unnamedTaken+unnamed
 		return c
 	}
 }

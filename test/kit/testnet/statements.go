@@ -41,6 +41,7 @@ type TransactionHandler func(Transaction) error
 type StatementProxy struct {
 	Proxy
 	handler TransactionHandler
+	unnamed atomic.Int64
 }
 
 // NewStatementProxy starts a proxy for a PostgreSQL server that accepts TLS. The handler sees each
@@ -52,12 +53,16 @@ func NewStatementProxy(t testing.TB, upstream string, handler TransactionHandler
 	return p
 }
 
+// UnnamedRoundTrips counts the requests that the handler does not see, such as those that log in or
+// prepare a statement.
+func (p *StatementProxy) UnnamedRoundTrips() int { return int(p.unnamed.Load()) }
+
 func (p *StatementProxy) forward(client, plaintext net.Conn) {
 	server, err := startPostgresTLS(plaintext)
 	if err != nil {
 		return
 	}
-	c := &statementConn{client: client, server: server, handler: p.handler, prepared: map[string]string{}}
+	c := &statementConn{client: client, server: server, handler: p.handler, unnamed: &p.unnamed, prepared: map[string]string{}}
 	var answers sync.WaitGroup
 	answers.Go(func() {
 		_ = c.forwardAnswers()
@@ -71,6 +76,7 @@ func (p *StatementProxy) forward(client, plaintext net.Conn) {
 type statementConn struct {
 	client, server net.Conn
 	handler        TransactionHandler
+	unnamed        *atomic.Int64
 	// prepared has the names in the comments, by prepared statement.
 	prepared map[string]string
 	// unanswered are the statements of the transaction that the server is committing.
@@ -137,6 +143,8 @@ func (c *statementConn) send(held *bytes.Buffer, statements []string, last Postg
 		if err := c.handler(Transaction{Stage: BeforeCommit, Statements: statements}); err != nil {
 			return err
 		}
+	} else {
+		c.unnamed.Add(1)
 	}
 	_ = last.Send(held)
 	_, err := held.WriteTo(c.server)
