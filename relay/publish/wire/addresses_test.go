@@ -3,6 +3,7 @@ package wire
 import (
 	"context"
 	"net"
+	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -27,6 +28,9 @@ func newTestClient(t *testing.T, servers ...string) *Client {
 }
 
 func TestSilentAddressOfANameIsPassedOver(t *testing.T) {
+	if runtime.GOOS == "darwin" {
+		t.Skip("this test needs a second loopback address, as on Linux")
+	}
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))
 	require.NoError(t, err)
 	defer cluster.Close()
