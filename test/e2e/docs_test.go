@@ -47,8 +47,10 @@ func TestDocsInRows(t *testing.T) {
 	s.replace("Queue", "Relayfleet", "ExactlyOnce", "AtLeastOnce", "failed_at IS NOT NULL AND sent_at IS NULL", "status = 'FAILED'")
 	// The examples of a resource and of a settings file leave out the default preset.
 	const preset = "mapping: {preset: Relayfleet}\n"
-	s.replace("\n  table: public.outbox\n", "\n  "+preset+"  table: public.outbox\n", "version: 2\ntable: {schema: public, name: outbox}\ntopic:",
-		"version: 2\n"+preset+"table: {schema: public, name: outbox}\ntopic:")
+	s.replace("\n  table: public.outbox\n", "\n  "+preset+"  table: public.outbox\n",
+		"\ntable: {schema: public, name: outbox}\n", "\n"+preset+"table: {schema: public, name: outbox}\n")
+	require.Contains(t, s.sample(), preset)
+	require.Contains(t, s.code("standalone/settings"), preset)
 	s.prepareQuickstart("inrows")
 	s.finishQuickstart()
 	require.Regexp(t, `^SENT\|\d`, s.sql("SELECT status, sent_at FROM outbox"))
