@@ -59,8 +59,11 @@ func (t test) run(ctx context.Context, binary string, environment ...string) (ou
 }
 
 func build(ctx context.Context, binary, in string, flags ...string) error {
-	args := append([]string{"test", "-c", "-ldflags=-s -w", "-o", binary}, flags...)
-	output, err := exec.CommandContext(ctx, "go", append(args, "./"+in)...).CombinedOutput()
+	args := append([]string{"test", "-c", "-vet=off", "-ldflags=-s -w", "-o", binary}, flags...)
+	cmd := exec.CommandContext(ctx, "go", append(args, "./"+in)...)
+	// Compiling takes most of a run, and is a third faster when the compiler rarely collects garbage.
+	cmd.Env = append(os.Environ(), "GOGC=off", "GOMEMLIMIT=1GiB")
+	output, err := cmd.CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("it does not compile: %w: %s", err, output)
 	}
