@@ -48,7 +48,7 @@ var brokerMutations = []mutation{
 	},
 	{
 		"a copy of the database that uses the epochs of its original",
-		overlay.Change{File: publish + "/journal.go", Old: `!= s.isInherited {`, New: `{`},
+		overlay.Change{File: publish + "/journal.go", Old: `!= s.usesRepeatEpochs {`, New: `{`},
 		test{publish, "TestCopyAndOriginalNeverShareAnEpoch"},
 	},
 	{

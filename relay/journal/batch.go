@@ -88,9 +88,9 @@ type Batch struct {
 	// number of events in doubt that no write has added to the count in the table yet.
 	isDoubted []bool
 	uncounted int
-	// mayBeEntered is set once the table may hold the entry, which is as soon as a write has been
+	// mayBeStored is set once the table may hold the entry, which is as soon as a write has been
 	// tried. isClosed is set once the closing write has committed.
-	mayBeEntered, isClosed bool
+	mayBeStored, isClosed bool
 	// returned has the indexes of the events that this process has published before, and whose rows
 	// are back in the outbox, as after a restore.
 	returned []int
@@ -119,7 +119,7 @@ func (j *Journal) Begin(claim Claim, shards []Shard) *Batch {
 	}
 	for i := range claim.Rows {
 		r := &claim.Rows[i]
-		if _, isCounted := j.counted[r.EventID]; !isCounted && !claim.IsRetry && j.history.hasPublished(r) {
+		if _, isCounted := j.doubtedIDs[r.EventID]; !isCounted && !claim.IsRetry && j.history.hasPublished(r) {
 			b.returned = append(b.returned, i)
 		}
 	}
@@ -141,7 +141,7 @@ func (b *Batch) Write(ctx context.Context, p event.Progress) error {
 	b.note(p)
 	w := b.write()
 	w.IsDurable = true
-	b.mayBeEntered = true // Even a write that returns an error may have committed.
+	b.mayBeStored = true // Even a write that returns an error may have committed.
 	err := b.claim.Commit(ctx, w)
 	if err == nil {
 		b.committed(w)
@@ -297,7 +297,7 @@ func (b *Batch) committed(w Write) {
 }
 
 // IsClosed says whether rows of the batch may be settled (invariant 6).
-func (b *Batch) IsClosed() bool { return b == nil || !b.mayBeEntered || b.isClosed }
+func (b *Batch) IsClosed() bool { return b == nil || !b.mayBeStored || b.isClosed }
 
 // Closing returns the write that closes the entry, so that the caller can run it in the transaction
 // that settles the rows. The caller must call closed after that transaction has committed.
@@ -330,7 +330,7 @@ func (b *Batch) rememberPublished() {
 	defer b.journal.mu.Unlock()
 	for _, i := range b.progress.Published {
 		b.journal.history.setPublished(&b.claim.Rows[i])
-		delete(b.journal.counted, b.claim.Rows[i].EventID)
+		delete(b.journal.doubtedIDs, b.claim.Rows[i].EventID)
 	}
 }
 
@@ -378,12 +378,12 @@ func (b *Batch) OpenEvents() (events []int) {
 // parts, another relay may repeat them. The term then ends, and the shards get no claim until the
 // entry has been repeated.
 func (b *Batch) Finish() {
-	isLeft := !b.IsClosed() || len(b.OpenEvents()) > 0
-	if !isLeft && !b.IsRepeat() {
+	staysOpen := !b.IsClosed() || len(b.OpenEvents()) > 0
+	if !staysOpen && !b.IsRepeat() {
 		return
 	}
 	j := b.journal
-	if isLeft {
+	if staysOpen {
 		j.endTerm()
 	}
 	j.mu.Lock()
@@ -395,7 +395,7 @@ func (b *Batch) Finish() {
 		}
 	case !b.IsClosed(): // The failed write may still commit, so the generation is unknown.
 		j.shards[b.shards[0].id] = shard{}
-	case isLeft || b.progress == nil: // Without progress nothing was sent, as while a schema cannot be read.
+	case staysOpen || b.progress == nil: // Without progress nothing was sent, as while a schema cannot be read.
 		j.nextRead = time.Now().Add(repeatPause)
 	default:
 		j.nextRead = time.Time{}
@@ -426,7 +426,7 @@ func (j *Journal) Adopt(ctx context.Context, table []Record, home *Record, claim
 		}
 	}
 	b.shards[0].generation = home.Generation
-	b.mayBeEntered = true
+	b.mayBeStored = true
 	w := b.write()
 	if err := commit(ctx, w); err != nil {
 		if errors.Is(err, ErrOvertaken) {

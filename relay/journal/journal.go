@@ -25,9 +25,9 @@ type Journal struct {
 	nextRead time.Time
 	// failure is the error of the last failed write, until Failure returns it.
 	failure error
-	// counted has the ids of the events that Doubt has counted, until they are published again. It
-	// keeps Begin from putting them in doubt a second time.
-	counted map[string]struct{}
+	// doubtedIDs has the ids of the events that Doubt has counted, until they are published again.
+	// It keeps Begin from putting them in doubt a second time.
+	doubtedIDs map[string]struct{}
 }
 
 type state int
@@ -69,7 +69,7 @@ var lastTerm atomic.Uint64
 
 // New returns the journal of a new session. report gets the events in doubt.
 func New(history *History, report func(cause string, eventIDs []string)) *Journal {
-	j := &Journal{history: history, report: report, counted: map[string]struct{}{}}
+	j := &Journal{history: history, report: report, doubtedIDs: map[string]struct{}{}}
 	j.endTerm()
 	return j
 }
@@ -184,7 +184,7 @@ func (j *Journal) Doubt(cause string, shard int64, eventIDs ...string) {
 	j.mu.Lock()
 	j.shards[shard].uncounted += len(eventIDs)
 	for _, id := range eventIDs {
-		j.counted[id] = struct{}{}
+		j.doubtedIDs[id] = struct{}{}
 	}
 	j.mu.Unlock()
 	j.report(cause, eventIDs)
@@ -233,7 +233,7 @@ func (j *Journal) HasUncounted(shard int64) bool {
 func (j *Journal) Restate(ctx context.Context, shards []Shard, commit Commit) error {
 	b := j.Begin(Claim{Commit: commit}, shards)
 	defer b.Finish()
-	b.mayBeEntered = true
+	b.mayBeStored = true
 	b.End(event.Progress{})
 	return b.Close(ctx, commit)
 }

@@ -170,7 +170,7 @@ func (m shardMode) runWorker(workCtx context.Context, w *worker) {
 			attempted := w.attempt(workCtx, leased, w.send)
 			w.settling.begin(attempted.settleEnd())
 			var settled bool
-			leased, settled = m.settleWithNextClaim(workCtx, attempted)
+			leased, settled = m.trySettleWithClaim(workCtx, attempted)
 			if !settled {
 				m.settle(workCtx, attempted)
 			}
@@ -291,11 +291,11 @@ func (p *Pipeline) settle(workCtx context.Context, attempted attemptedBatch) (as
 	return todo.settlements, failed
 }
 
-// settleWithNextClaim saves a round trip if all events of a batch are published: it settles the
+// trySettleWithClaim saves a round trip if all events of a batch are published: it settles the
 // batch (step 6) together with the next claim (step 2). Under a backlog the worker makes that claim
 // at once, which skips step 1, and gets its next batch. Otherwise the worker leaves both to the
 // claimer, and next is nil. If settled is false, the caller must still call settle.
-func (m shardMode) settleWithNextClaim(workCtx context.Context, attempted attemptedBatch) (next *leasedBatch, settled bool) {
+func (m shardMode) trySettleWithClaim(workCtx context.Context, attempted attemptedBatch) (next *leasedBatch, settled bool) {
 	if m.config.RateLimit != nil { // A combined claim reuses this batch's size, ignoring tokens.
 		return nil, false
 	}

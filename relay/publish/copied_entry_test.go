@@ -149,8 +149,8 @@ func TestCopyAndOriginalNeverShareAnEpoch(t *testing.T) {
 		copied := copyOf(raised, false)
 		copied.repeat.Producer.Epoch, copied.repeat.ProducerSince = max(0, raised.end.Producer.Epoch-1), time.Now()
 		requirePublished(t, other, copied.of(events[10+i:11+i]))
-		require.Equal(t, raised.end.Producer.ID, copied.end.Producer.ID)
-		require.NotEqual(t, raised.end.Producer, copied.end.Producer)
+		require.Equal(t, raised.end.Producer.ID, copied.end.Producer.ID, "the copy must keep the producer id")
+		require.NotEqual(t, raised.end.Producer, copied.end.Producer, "the copy must not publish in the epoch of the original")
 	}
 	require.ElementsMatch(t, eventIDs(event.Batch{Events: slices.Concat(events[:9], events[11:19])}), ids(consume(t, servers, journalTopic)))
 }
@@ -158,14 +158,14 @@ func TestCopyAndOriginalNeverShareAnEpoch(t *testing.T) {
 // A relay cannot tell a row that has changed in a copy of the database from one that has changed
 // before a takeover, so it fences the part with a higher epoch. The original's relay must then take
 // a new producer id.
-func TestOriginalThatACopyHasFencedLosesAndRepeatsNothing(t *testing.T) {
+func TestFencedOriginalTakesANewIDWithoutLossOrDuplicate(t *testing.T) {
 	t.Parallel()
 	servers, events := newOnePartition(t), numbered(3).Events
 	original, first, next := newProducer(t, servers, to(journalTopic)), &recordingJournal{}, &recordingJournal{}
 	requirePublished(t, original, first.of(events[:1]))
 	requirePublished(t, newProducer(t, servers, to(journalTopic)), copyOf(first, false).of(events[1:2]))
 	requirePublished(t, original, next.of(events[2:]))
-	require.NotEqual(t, first.end.Producer.ID, next.end.Producer.ID)
+	require.NotEqual(t, first.end.Producer.ID, next.end.Producer.ID, "the fenced original must take a new producer id")
 	require.Empty(t, next.doubted())
 	requireTopic(t, servers, events...)
 }

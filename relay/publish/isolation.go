@@ -13,11 +13,11 @@ import (
 // get a RetriableError, so that claims pass over them until their retry is due. An event topic is
 // one that a row names instead of the fleet's.
 
-// patience is how long a failing partition is retried while the events of other partitions or
-// topics wait for it. patienceIfUnknown takes its place if the chunk has an unknown outcome, and is
-// longer because giving up then can cause duplicates. Both allow for an ordinary change of leader.
-// retryFor has the exceptions.
-const patience, patienceIfUnknown = 300 * time.Millisecond, 700 * time.Millisecond
+// partitionRetryTime is how long a failing partition is retried while the events of other
+// partitions or topics wait for it. unknownChunkRetryTime takes its place if the chunk has an
+// unknown outcome, and is longer because giving up then can cause duplicates. Both allow for an
+// ordinary change of leader. retryFor has the exceptions.
+const partitionRetryTime, unknownChunkRetryTime = 300 * time.Millisecond, 700 * time.Millisecond
 
 // unusable returns the outcome for a topic whose name is invalid or that the broker refused
 // recently.
@@ -59,15 +59,15 @@ func (d *delivery) retryFor(q *queue) time.Duration {
 	case standing.isIsolated && isUnknown && q.chunks[0].isTurnedAway && !wire.IsRefusedByPartition(q.err):
 		// So far only a former leader has answered. A short retry can reach the new leader, whose refusal
 		// lets releaseIfTurnedAway take the chunk out of the journal entry.
-		return patience
+		return partitionRetryTime
 	case standing.isIsolated:
 		return 0
 	case isUnknown && (standing.hasWorkingPartition || standing.mayBeElection):
 		return max(d.config.RetryFor, electionTime)
 	case isUnknown:
-		return min(d.config.RetryFor, patienceIfUnknown)
+		return min(d.config.RetryFor, unknownChunkRetryTime)
 	default:
-		return min(d.config.RetryFor, patience)
+		return min(d.config.RetryFor, partitionRetryTime)
 	}
 }
 

@@ -17,11 +17,11 @@ import (
 // the protocol, and the invariants that are cited here by number.
 
 const (
-	causeRefused   = "the broker refused a batch that may have been sent before"
-	causeUnshaped  = "an event of a batch that may have been sent before no longer fits its schema or the settings"
-	causeRebuilt   = "the cluster or the topic was recreated"
-	causeRerouted  = "the settings name another topic for an event of a batch that may have been sent before"
-	causeWithdrawn = "the topic was deleted, or the relay may no longer use it"
+	causeRefused      = "the broker refused a batch that may have been sent before"
+	causeNotEncodable = "an event of a batch that may have been sent before no longer fits its schema or the settings"
+	causeRecreated    = "the cluster or the topic was recreated"
+	causeRerouted     = "the settings name another topic for an event of a batch that may have been sent before"
+	causeWithdrawn    = "the topic was deleted, or the relay may no longer use it"
 )
 
 // resumeFromJournal queues the parts of an entry, as chunks whose first send has had an unknown
@@ -44,7 +44,7 @@ func (d *delivery) resumeFromJournal(s *session) (maySendOthers bool) {
 			continue
 		}
 		if slices.ContainsFunc(part.Events, func(i int) bool { return !d.isUnsent(i) }) { // It cannot be repeated whole (invariant 5).
-			d.doubts = append(d.doubts, event.Doubt{Cause: causeUnshaped, Events: part.Events})
+			d.doubts = append(d.doubts, event.Doubt{Cause: causeNotEncodable, Events: part.Events})
 			continue
 		}
 		c := d.rechunk(part.Events)
@@ -154,11 +154,11 @@ func (d *delivery) endJournal(s *session) {
 	}
 }
 
-// endsRepeats reports whether the broker has refused a journaled chunk with an unknown outcome in
-// such a way that sending it again can never succeed. The events are then in doubt, and not failed:
-// a broker validates a batch before it looks for a duplicate, so the refusal does not show that the
-// first send has failed (invariant 3).
-func (d *delivery) endsRepeats(result chunkResult) bool {
+// isRefusedForGood reports whether the broker has refused a journaled chunk with an unknown outcome
+// in such a way that sending it again can never succeed. The events are then in doubt, and not
+// failed: a broker validates a batch before it looks for a duplicate, so the refusal does not show
+// that the first send has failed (invariant 3).
+func (d *delivery) isRefusedForGood(result chunkResult) bool {
 	c, v := result.queue.chunks[0], wire.Classify(result.err)
 	isRefused := v.Class == wire.ClassEvent || errors.Is(result.err, sarama.ErrPolicyViolation) && len(namedRecords(result.block, len(c.events))) > 0
 	return d.journal != nil && c.mayBeAppended && (isRefused || v.NewProducerID || result.request.isTooLarge)
@@ -194,7 +194,8 @@ const (
 	maxProducerAge = 3 * time.Minute
 )
 
-func (s *session) setProducer(p event.Producer, since time.Time) {
+// beginEpoch treats the producer's epoch as unused: its sequence numbers start at 0.
+func (s *session) beginEpoch(p event.Producer, since time.Time) {
 	s.producer, s.producerSince = p, since
 	s.isEpochSpent = false
 	s.nextSequence, s.unacknowledged = map[wire.TopicPartition]int32{}, map[wire.TopicPartition]*chunk{}
@@ -216,9 +217,11 @@ func (s *session) prepareProducer(ctx context.Context, j event.Journal) error {
 		return nil
 	}
 	if entry := j.Repeat(); entry != nil {
-		s.setProducer(entry.Producer, entry.ProducerSince)
+		s.beginEpoch(entry.Producer, entry.ProducerSince)
+		// The entry's parts keep their numbers. Any other chunk needs a new epoch, because the relay
+		// that wrote the entry may have given out any number of this one.
 		s.isEpochSpent = true
-		s.isInherited = true
+		s.usesRepeatEpochs = true
 		s.cluster = clusterOf(entry)
 		return nil
 	}
@@ -232,9 +235,9 @@ func (s *session) prepareProducer(ctx context.Context, j event.Journal) error {
 	return nil
 }
 
-// bumpEpochIfSequenceUsed starts a new epoch if a chunk of the next round would otherwise get
+// ensureUnusedSequences starts a new epoch if a chunk of the next round would otherwise get
 // sequence numbers that another chunk has had, or may have had.
-func (d *delivery) bumpEpochIfSequenceUsed(ctx context.Context, s *session) error {
+func (d *delivery) ensureUnusedSequences(ctx context.Context, s *session) error {
 	for _, q := range d.queues {
 		if len(q.chunks) == 0 {
 			continue
@@ -251,7 +254,7 @@ func (d *delivery) bumpEpochIfSequenceUsed(ctx context.Context, s *session) erro
 // refuses lower ones from then on.
 func (s *session) nextEpoch(ctx context.Context) error {
 	next := max(int64(s.producer.Epoch)+1, int64(time.Since(s.producerSince)/epochTick))
-	for isForRepeats(next) != s.isInherited {
+	for isForRepeats(next) != s.usesRepeatEpochs {
 		next++
 	}
 	if next > math.MaxInt16 {
@@ -264,7 +267,7 @@ func (s *session) nextEpoch(ctx context.Context) error {
 			return wire.Unsent(wire.ErrTimeout)
 		}
 	}
-	s.setProducer(event.Producer{ID: s.producer.ID, Epoch: int16(next)}, s.producerSince) //nolint:gosec // Bounded right above.
+	s.beginEpoch(event.Producer{ID: s.producer.ID, Epoch: int16(next)}, s.producerSince) //nolint:gosec // Bounded right above.
 	return nil
 }
 

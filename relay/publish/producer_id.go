@@ -90,8 +90,8 @@ func (s *session) requestProducerID(ctx context.Context, broker *sarama.Broker, 
 		return err
 	}
 	s.cluster = newCluster(issuer)
-	s.isInherited = false
-	s.setProducer(producer, time.Now())
+	s.usesRepeatEpochs = false
+	s.beginEpoch(producer, time.Now())
 	return nil
 }
 
@@ -201,7 +201,7 @@ func (d *delivery) dropOutdated(s *session, found wire.ClusterIDs, failed map[st
 	for _, c := range d.unknownChunks() {
 		switch id, has := found.TopicIDs[c.target.Topic]; {
 		case found.ID != c.clusterID || has && id != c.topicID:
-			d.doubt(c, causeRebuilt)
+			d.doubt(c, causeRecreated)
 			d.discardSession = true
 		case d.journal != nil && d.isWithdrawn(c.target.Topic, failed[c.target.Topic]):
 			d.doubt(c, causeWithdrawn)

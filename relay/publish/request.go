@@ -47,7 +47,7 @@ func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []fail
 	}
 	if err == nil {
 		d.checkLeaders(ctx, s, leaders, errs)
-		err = d.bumpEpochIfSequenceUsed(ctx, s)
+		err = d.ensureUnusedSequences(ctx, s)
 	}
 	if err != nil {
 		d.abandon("find the leaders", err)
@@ -189,7 +189,7 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 		return nil
 	}
 	switch v := wire.Classify(result.err); {
-	case d.endsRepeats(result):
+	case d.isRefusedForGood(result):
 		if v.NewProducerID {
 			// The events get a new producer id instead of a higher epoch. The broker would refuse a late
 			// send of this chunk anyway, so there is nothing to fence. And if the database is a copy, a

@@ -32,8 +32,9 @@ type session struct {
 	term           uint64
 	unacknowledged map[wire.TopicPartition]*chunk
 	isEpochSpent   bool
-	// isInherited is set if the producer id comes from a journal entry that this session repeats.
-	isInherited bool
+	// usesRepeatEpochs is set if the producer id comes from a journal entry that this session
+	// repeats. Its next epoch is then one of those that are reserved for repeats.
+	usesRepeatEpochs bool
 
 	topics map[string]*wire.Topic
 	// uncompressed is set once the broker has refused a compressed batch as an unsupported format. The

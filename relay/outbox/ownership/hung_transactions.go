@@ -18,8 +18,8 @@ const relayLockKey = 1919315058
 // normally does that. This method is for a relay that never gets as far as Keep, because such a
 // transaction holds a lock that blocks its schema check.
 func (o *Ownership) EndHungTransactions(ctx context.Context) {
-	o.talking.Lock()
-	defer o.talking.Unlock()
+	o.connMu.Lock()
+	defer o.connMu.Unlock()
 	if o.heldID != 0 || o.db.Pooling() == settings.PoolingTransaction {
 		return
 	}

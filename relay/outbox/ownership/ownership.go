@@ -58,8 +58,8 @@ func (c Config) idleTimeout() time.Duration {
 type Ownership struct {
 	db     *postgres.DB
 	config Config
-	// talking guards all fields below but the atomic ones.
-	talking sync.Mutex
+	// connMu guards all fields below but the atomic ones.
+	connMu sync.Mutex
 	// conn is the ownership session, or nil.
 	conn    *pgx.Conn
 	waiting waiting
@@ -102,8 +102,8 @@ func (o *Ownership) KeepEvery() time.Duration { return o.config.idleTimeout() * 
 // error is an *problem.Problem: TableOwnedBy, RelaysOfBefore, one of Config.Admit, or a database
 // error.
 func (o *Ownership) Keep(ctx context.Context) error {
-	o.talking.Lock()
-	defer o.talking.Unlock()
+	o.connMu.Lock()
+	defer o.connMu.Unlock()
 	if o.db.Pooling() == settings.PoolingTransaction {
 		return o.keepWithoutLocks(ctx)
 	}
@@ -155,16 +155,16 @@ func (o *Ownership) admit(ctx context.Context, related []outbox.Table) error {
 
 // End closes the ownership session, which releases the locks.
 func (o *Ownership) End(ctx context.Context) {
-	o.talking.Lock()
-	defer o.talking.Unlock()
+	o.connMu.Lock()
+	defer o.connMu.Unlock()
 	o.end(ctx)
 }
 
 // WithSession lends the session to fn while the relay owns the table, and otherwise reports false.
 // Keep waits for fn.
 func (o *Ownership) WithSession(fn func(*pgx.Conn)) bool {
-	o.talking.Lock()
-	defer o.talking.Unlock()
+	o.connMu.Lock()
+	defer o.connMu.Unlock()
 	if o.heldID == 0 || o.conn == nil || o.conn.IsClosed() {
 		return false
 	}

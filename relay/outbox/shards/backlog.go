@@ -109,10 +109,10 @@ func (e *sampleExtras) scanSample(result pgx.CollectableRow) (event.Backlog, err
 type drawnNumbers struct {
 	mu sync.Mutex
 	// marks are the positions of the sequence at samples that reached their cap, in rising order.
-	marks []drawnMark
+	marks []sequenceReading
 }
 
-type drawnMark struct {
+type sequenceReading struct {
 	position int64
 	at       time.Time
 }
@@ -126,7 +126,7 @@ const maxDrawnMarks = 10_000
 func (d *drawnNumbers) raiseAges(b *event.Backlog, lowestHead *int64, position int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.marks = slices.DeleteFunc(d.marks, func(m drawnMark) bool {
+	d.marks = slices.DeleteFunc(d.marks, func(m sequenceReading) bool {
 		isSetBack := position < m.position
 		return lowestHead == nil || m.position < *lowestHead || isSetBack
 	})
@@ -136,6 +136,6 @@ func (d *drawnNumbers) raiseAges(b *event.Backlog, lowestHead *int64, position i
 	}
 	hasRisen := len(d.marks) == 0 || position > d.marks[len(d.marks)-1].position
 	if b.Eligible >= b.Cap && hasRisen && len(d.marks) < maxDrawnMarks {
-		d.marks = append(d.marks, drawnMark{position, time.Now()})
+		d.marks = append(d.marks, sequenceReading{position, time.Now()})
 	}
 }

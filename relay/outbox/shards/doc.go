@@ -108,7 +108,7 @@
 //
 // # The order of locks
 //
-//	Store.connecting ─▶ owner's talking ─▶ owner.Hold ─▶ planner.mu ─▶ owner's mu, cursor's mu
+//	Store.connecting ─▶ owner's connMu ─▶ owner.Hold ─▶ planner.mu ─▶ owner's mu, cursor's mu
 //
 // No mutex named mu is held during a statement, except those of the survey and the sweep, for which
 // no claim waits. Balance never waits for the mutex behind owner.Hold, so a slow statement on the

@@ -24,15 +24,15 @@ const headStart = 500 * time.Millisecond
 
 // refreshMetadata prefers the open connections, because a new one may be silent or refused.
 func (c *Client) refreshMetadata(topics ...string) error {
-	began, patience := time.Now(), c.config.RequestTimeout
+	began, timeLimit := time.Now(), c.config.RequestTimeout
 	if len(c.sarama.Brokers()) > 1 { // Leave time to ask another broker after one has timed out.
-		patience += c.config.RequestTimeout + ResponseMargin
+		timeLimit += c.config.RequestTimeout + ResponseMargin
 	}
 	for len(c.sarama.Brokers()) > 0 { // sarama forgets each broker that fails, until a response names it again.
 		c.dialer.openOnly.Store(true)
 		err := c.sarama.RefreshMetadata(topics...)
 		c.dialer.openOnly.Store(false)
-		if !errors.Is(err, sarama.ErrOutOfBrokers) || time.Since(began) >= patience {
+		if !errors.Is(err, sarama.ErrOutOfBrokers) || time.Since(began) >= timeLimit {
 			return err
 		}
 	}

@@ -74,8 +74,8 @@ func (s *Session) start(ctx context.Context) error {
 // unknown which locks the session holds. talk ignores the cancellation of ctx, which would be such
 // an error.
 func (s *Session) talk(ctx context.Context, fn func(context.Context) error) error {
-	s.talking.Lock()
-	defer s.talking.Unlock()
+	s.connMu.Lock()
+	defer s.connMu.Unlock()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(s.config.Lease, s.config.Timeout))
 	defer cancel()
 	err := fn(ctx)
@@ -98,12 +98,12 @@ func (s *Session) End() {
 		return
 	}
 	defer time.AfterFunc(postgres.ReleaseTimeout, func() { _ = s.socket.Close() }).Stop()
-	s.talking.Lock()
-	defer s.talking.Unlock()
+	s.connMu.Lock()
+	defer s.connMu.Unlock()
 	s.close(context.Background())
 }
 
-// close requires talking.
+// close requires connMu.
 func (s *Session) close(ctx context.Context) {
 	s.ended.Store(true)
 	postgres.Release(ctx, s.conn)
@@ -160,7 +160,7 @@ func (s *Session) heartbeat(ctx context.Context, wantsSolo bool, shards, members
 	return seen, err
 }
 
-// lock is one of a session's advisory locks. It is guarded by Session.talking.
+// lock is one of a session's advisory locks. It is guarded by Session.connMu.
 type lock struct {
 	key              int32
 	number           int64

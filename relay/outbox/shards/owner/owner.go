@@ -76,8 +76,8 @@ type Session struct {
 	// isLeaving is set by Leave.
 	isLeaving atomic.Bool
 
-	// talking guards conn, locks and division.
-	talking  sync.Mutex
+	// connMu guards conn, locks and division.
+	connMu   sync.Mutex
 	conn     *pgx.Conn
 	locks    locks
 	division division
