@@ -43,7 +43,7 @@ func (r *replayRun) follow(ctx context.Context) (last fleet.ReplaySummary, err e
 		case last.Done:
 			return last, nil
 		case last.Stalled:
-			return last, errors.New(strings.TrimSpace(fmt.Sprintf("OutboxReplay %s is stalled (%s): %s\n%s", r.key, last.Reason, printable(last.Message), last.Next)))
+			return last, errors.New(strings.TrimSpace(fmt.Sprintf("OutboxReplay %s is Stalled (%s): %s\n%s", r.key, last.Reason, printable(last.Message), last.Next)))
 		case progress != before:
 			fmt.Fprintln(r.notes, "  "+progress)
 		}

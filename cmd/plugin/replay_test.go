@@ -177,7 +177,7 @@ func TestStalledReplaySaysWhatToDo(t *testing.T) {
 			o.count(3)
 		}
 		o.report(execute, "AuditTableMissing", v1alpha1.OutboxReplayStatus{})
-		require.ErrorContains(t, c.wait(), "is stalled (AuditTableMissing): the operator's\uFFFD message\nRun `relayfleet schema apply`")
+		require.ErrorContains(t, c.wait(), "is Stalled (AuditTableMissing): the operator's\uFFFD message\nRun `relayfleet schema apply`")
 		assert.Len(t, o.replays(), 1)
 	}
 }

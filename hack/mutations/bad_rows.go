@@ -49,7 +49,7 @@ var badRowMutations = []mutation{
 	},
 	{
 		"a large row that is blamed for an overloaded database",
-		overlay.Change{File: unreadable, Old: `outline, isQuick := probe(IsTimeout(err))`, New: `outline, isQuick := probe(false); outline.exists, isQuick = true, true`},
+		overlay.Change{File: unreadable, Old: `outline, isQuick := finishOutline(IsTimeout(err))`, New: `outline, isQuick := finishOutline(false); outline.exists, isQuick = true, true`},
 		test{shards, "TestConformance/overload"},
 	},
 	{

@@ -158,7 +158,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a position among retries that outlasts too many keys",
-		overlay.Change{File: shards + "/survey_delayed.go", Old: `c.cursor.ForgetDelayed() // Without`, New: `// Without`},
+		overlay.Change{File: shards + "/survey_delayed.go", Old: "\t\tc.cursor.ForgetDelayed()\n"},
 		test{shards, "TestClearedFailuresOfMoreKeysThanAreListedAreRetried"},
 	},
 	{

@@ -1,5 +1,5 @@
-// Command style checks two conventions that no linter knows, in all Go files below the current
-// folder that are not generated:
+// Command style checks two conventions that no linter knows, in all Go and SQL files below the
+// current folder that are not generated:
 //
 //   - The header of an if or a switch may declare variables, and does nothing else. An assignment
 //     in a header hides a change of state behind a condition.
@@ -56,21 +56,36 @@ func checkTree(tree fs.FS) ([]string, error) {
 		if entry.IsDir() && (hidden || entry.Name() == "node_modules") {
 			return fs.SkipDir
 		}
-		if entry.IsDir() || hidden || path.Ext(name) != ".go" {
+		check := checksByExtension[path.Ext(name)]
+		if entry.IsDir() || hidden || check == nil {
 			return nil
 		}
 		source, err := fs.ReadFile(tree, name)
 		if err != nil {
 			return err
 		}
-		found, err := checkFile(name, source)
+		found, err := check(name, source)
 		findings = append(findings, found...)
 		return err
 	})
 	return findings, err
 }
 
-func checkFile(name string, source []byte) ([]string, error) {
+var checksByExtension = map[string]func(name string, source []byte) ([]string, error){".go": checkGo, ".sql": checkSQL}
+
+func checkSQL(name string, source []byte) ([]string, error) {
+	// Test data is generated, or records what an earlier release has printed.
+	if hasAnyPrefix(name, foldersWithWideComments) || strings.Contains(name, "/testdata/") {
+		return nil, nil
+	}
+	var findings []string
+	for i, line := range strings.Split(string(source), "\n") {
+		findings = append(findings, checkWidth(name, i+1, line, "--")...)
+	}
+	return findings, nil
+}
+
+func checkGo(name string, source []byte) ([]string, error) {
 	positions := token.NewFileSet()
 	file, err := parser.ParseFile(positions, name, source, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
@@ -96,13 +111,19 @@ func checkFile(name string, source []byte) ([]string, error) {
 	for _, group := range file.Comments {
 		for _, comment := range group.List {
 			number := positions.PositionFor(comment.Pos(), false).Line
-			line := lines[number-1]
-			if width := utf8.RuneCountInString(line); width > maxColumns && canBeWrapped(line) {
-				findings = append(findings, fmt.Sprintf("%s:%d: the comment is %d columns wide; wrap it at %d", name, number, width, maxColumns))
-			}
+			findings = append(findings, checkWidth(name, number, lines[number-1], "//")...)
 		}
 	}
 	return findings, nil
+}
+
+// checkWidth returns one finding or none. marker is what begins a comment.
+func checkWidth(name string, number int, line, marker string) []string {
+	width := utf8.RuneCountInString(line)
+	if width <= maxColumns || !canBeWrapped(line, marker) {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s:%d: the comment is %d columns wide; wrap it at %d", name, number, width, maxColumns)}
 }
 
 // headerStatement returns the statement before the semicolon of an if or a switch, or nil.
@@ -123,11 +144,11 @@ func isDeclaration(statement ast.Stmt) bool {
 	return ok && assignment.Tok == token.DEFINE
 }
 
-// canBeWrapped reports whether the line holds only a // comment of several words that is not a
+// canBeWrapped reports whether the line holds only a comment of several words that is not a
 // directive. A single word, such as a URL, has no place to break.
-func canBeWrapped(line string) bool {
+func canBeWrapped(line, marker string) bool {
 	line = strings.TrimSpace(line)
-	text, isComment := strings.CutPrefix(line, "//")
+	text, isComment := strings.CutPrefix(line, marker)
 	return isComment && !hasAnyPrefix(line, directives) && len(strings.Fields(text)) > 1
 }
 

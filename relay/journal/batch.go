@@ -395,7 +395,8 @@ func (b *Batch) Finish() {
 		}
 	case !b.IsClosed(): // The failed write may still commit, so the generation is unknown.
 		j.shards[b.shards[0].id] = shard{}
-	case staysOpen || b.progress == nil: // Without progress nothing was sent, as while a schema cannot be read.
+	case staysOpen || b.progress == nil:
+		// Without progress nothing was sent, as while a schema cannot be read.
 		j.nextRead = time.Now().Add(repeatPause)
 	default:
 		j.nextRead = time.Time{}
@@ -438,9 +439,9 @@ func (j *Journal) Adopt(ctx context.Context, table []Record, home *Record, claim
 	return b, nil
 }
 
-// postpone makes the home of an entry untaken for a while, after the write that adopts the entry
-// was refused, as when one of its records is locked. Other entries and claims go first in that
-// time.
+// postpone delays the next attempt to repeat an entry. It is called when the write that adopts the
+// entry was refused, for example because one of its records is locked. It marks the shard that
+// stores the entry as not taken, so other entries and claims go first.
 func (j *Journal) postpone(home int64) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

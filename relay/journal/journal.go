@@ -145,7 +145,8 @@ func (j *Journal) Read(table []Record, shards, taken []int64) (free []Record, ho
 			j.shards[id].takeAt = time.Now().Add(takeEvery)
 		case j.shards[id].state == ready:
 		case table[at].Entry != nil:
-			if home == nil || table[at].WrittenAt.Before(home.WrittenAt) { // The least recently tried goes first.
+			if home == nil || table[at].WrittenAt.Before(home.WrittenAt) {
+				// The entry that was tried least recently goes first.
 				home = &table[at]
 			}
 		case !slices.ContainsFunc(table, func(r Record) bool { return r.names(id) }):

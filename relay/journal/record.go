@@ -60,6 +60,7 @@ type Write struct {
 
 // Row is one version of a row of the outbox, as the journal stores it.
 type Row struct {
+	// ID is the row's primary key, and Partition its value of the table's partition key.
 	ID, Partition string
 	Version       uint32
 	// Digest has 16 bits of the key's hash and 16 bits of the event id's checksum. If the row's
@@ -105,7 +106,7 @@ type Entry struct {
 //	entry      format, cluster id, producer, microseconds of ProducerSince, parts
 //	part       topic, topic id, partition, producer, first sequence, compressed, rows
 //	producer   id, epoch
-//	row        id, partition, version and digest in four bytes each
+//	row        primary key, the table's partition key, version (4 bytes), digest (4 bytes)
 const format = 1
 
 var errFormat = errors.New("the journal has a format that this version cannot read: run the version that wrote it")

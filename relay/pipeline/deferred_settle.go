@@ -46,7 +46,9 @@ func (m shardMode) deferSettle(workCtx context.Context, attempted attemptedBatch
 	offer := &deferredSettle{settled: make(chan bool, 1)}
 	offer.settleAndClaim = func() (event.Batch, bool) {
 		next, settled := m.settleAndClaim(workCtx, attempted)
-		if settled { // The batch ends before the next one begins, which would otherwise find too many batches in flight.
+		if settled {
+			// The batch ends before the next one begins, which would otherwise find too many batches in
+			// flight.
 			m.inFlight.end(attempted.batch)
 		}
 		return next, settled

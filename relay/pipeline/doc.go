@@ -17,8 +17,8 @@
 //
 // There are two kinds of store. A ShardStore writes nothing to the rows that it claims, and
 // reserves their shards in memory. A RowStore commits each claim, which holds until its lease ends.
-// What differs between them is a claimMode, chosen once (mode.go). All that only a RowStore needs
-// is in mode_rows.go.
+// Most of what differs between them is in a claimMode, which is chosen once (mode.go). All that
+// only a RowStore needs is in mode_rows.go.
 //
 // # Leases
 //

@@ -38,8 +38,8 @@ type RowStore interface {
 // has to be released.
 type ShardStore interface {
 	Store
-	// Finish frees the shards of b, after its last Settle. Events without a settlement are claimed
-	// again.
+	// Finish frees the shards of b, after its last Settle. Events that are neither settled nor known
+	// to be published are claimed again.
 	Finish(ctx context.Context, b event.Batch, unackedByHealthyBroker bool)
 	// SettleAndClaim does the work of Settle, Finish and the next Claim in one round trip, for a batch
 	// whose events are all published. If settled is false, b still needs Settle and Finish. Either way

@@ -21,8 +21,9 @@ const (
 	renewRetryWait   = 250 * time.Millisecond
 )
 
-// leasedBatch is a claimed batch with the current end of its lease. One goroutine owns it at a
-// time; the renewal reads only the immutable Claim.
+// leasedBatch is a claimed batch with the current end of its lease. One goroutine at a time sends
+// or settles it. The renewal runs beside that goroutine: it changes only deadline, end and
+// leaseLost, and reads no payloads or headers.
 type leasedBatch struct {
 	batch event.Batch
 	// deadline is when sending must have ended.

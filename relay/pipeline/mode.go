@@ -8,7 +8,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// claimMode is all that differs between claims by shard (below) and claims in rows (mode_rows.go).
+// claimMode has most of what differs between claims by shard (below) and claims in rows
+// (mode_rows.go). The code in polling.go and rate_limit.go asks for a ShardStore itself.
 type claimMode interface {
 	// runWorker sends and settles claimed batches until there are no more.
 	runWorker(workCtx context.Context, w *worker)
@@ -70,7 +71,8 @@ func (m shardMode) finish(workCtx context.Context, leased *leasedBatch, unackedB
 // waitToClaim waits for a free worker. A claim reserves shards, and must not hold them for a batch
 // that no worker is free to send.
 func (m shardMode) waitToClaim(ctx context.Context) error {
-	if m.deferred.offered.Load() != nil { // The next claim frees the worker that has deferred its settle.
+	if m.deferred.offered.Load() != nil {
+		// The next claim frees the worker that has deferred its settle.
 		return nil
 	}
 	return m.inFlight.waitBelow(ctx, m.maxBatches())

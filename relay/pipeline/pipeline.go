@@ -51,7 +51,8 @@ type Config struct {
 	// are nil when the relay only polls.
 	Notifications <-chan struct{}
 	Listening     func() bool
-	// Purge is nil if published rows are kept.
+	// Purge deletes published rows whose retention has ended. It is nil if published rows are deleted
+	// at once, or kept forever.
 	Purge Purge
 	// Grace is how long sends may go on after a stop; unset: 20 s. Settles have
 	// SettleGrace more.

@@ -179,7 +179,9 @@ func (w *waiter) expectsSignals(polling polling, now time.Time) bool {
 func (w *waiter) nextPoll(polling polling, foundRows bool) (timeout time.Duration, why wakeUp) {
 	now := time.Now()
 	if w.expectsSignals(polling, now) && w.notificationDue.IsZero() && now.After(w.silentWriters.pollUntil) {
-		// The trigger stops notifying when commits come fast, so polling must resume at its fastest rate.
+		// This wait relies on notifications and does not use the interval. The interval is reset for a
+		// later wait: the trigger stops notifying when commits come fast, and polling must then start at
+		// its fastest rate.
 		w.interval = polling.shortest
 		if w.wasNotified {
 			// Every notification restarts the wait. With frequent notifications the full wait would never

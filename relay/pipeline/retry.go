@@ -8,7 +8,8 @@ import (
 
 // RetryPolicy applies to events that the broker refuses individually.
 type RetryPolicy struct {
-	// MaxAttempts and MaxAge must both be used up before an event is FAILED.
+	// An event with a retriable error becomes FAILED once it has reached both MaxAttempts and MaxAge.
+	// MaxAge does not apply to a poison event, or to a table without a createdAt column.
 	MaxAttempts int
 	MaxAge      time.Duration
 	// Backoff is the wait after the first refusal; it doubles up to MaxBackoff.

@@ -14,9 +14,10 @@ import (
 // one that a row names instead of the fleet's.
 
 // partitionRetryTime is how long a failing partition is retried while the events of other
-// partitions or topics wait for it. unknownChunkRetryTime takes its place if the chunk has an
-// unknown outcome, and is longer because giving up then can cause duplicates. Both allow for an
-// ordinary change of leader. retryFor has the exceptions.
+// partitions or topics wait for it. It allows for an ordinary change of leader. A chunk with an
+// unknown outcome is retried for longer, because giving up can cause duplicates. That chunk gets at
+// least electionTime if the leader may be changing or another partition of its topic works, and
+// otherwise unknownChunkRetryTime. retryFor has the exceptions.
 const partitionRetryTime, unknownChunkRetryTime = 300 * time.Millisecond, 700 * time.Millisecond
 
 // unusable returns the outcome for a topic whose name is invalid or that the broker refused

@@ -43,7 +43,8 @@ func (d *delivery) resumeFromJournal(s *session) (maySendOthers bool) {
 			d.doubts = append(d.doubts, event.Doubt{Cause: causeRerouted, Events: part.Events})
 			continue
 		}
-		if slices.ContainsFunc(part.Events, func(i int) bool { return !d.isUnsent(i) }) { // It cannot be repeated whole (invariant 5).
+		if slices.ContainsFunc(part.Events, func(i int) bool { return !d.isUnsent(i) }) {
+			// It cannot be repeated whole (invariant 5).
 			d.doubts = append(d.doubts, event.Doubt{Cause: causeNotEncodable, Events: part.Events})
 			continue
 		}
@@ -59,9 +60,9 @@ func (d *delivery) resumeFromJournal(s *session) (maySendOthers bool) {
 	return len(rerouted) == 0
 }
 
-// rerouted returns the events for which the settings name another topic than the entry does
-// (invariant 5). With ordering, it adds the later events of their key and topic, which must not
-// pass them.
+// rerouted returns the events whose topic in the settings differs from that of their part, and the
+// events whose topic appears in no part at all (invariant 5). With ordering, it adds the later
+// events of their key and topic, which must not pass them.
 func (d *delivery) rerouted(parts []event.Part) map[int]bool {
 	type stream struct{ topic, key string }
 	entered, isEnteredTopic := map[int]string{}, map[string]bool{}

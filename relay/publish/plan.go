@@ -183,7 +183,8 @@ const (
 type chunk struct {
 	// events are indexes into delivery.events.
 	events []int
-	// batch gets its records when it is first sent. They are held in structs.
+	// batch gets its records when it is first sent. Their memory belongs to the field structs, which
+	// comes from a pool.
 	batch   *sarama.RecordBatch
 	structs *recordStructs
 	// size is an upper bound of the batch before compression.

@@ -181,7 +181,8 @@ func (d *delivery) identify(ctx context.Context, s *session, broker *sarama.Brok
 		if err := s.initProducerID(ctx, names...); err != nil {
 			return nil, wire.Unsent(err)
 		}
-		return failed, nil // Another connection has issued the id, so this one is checked in the next round.
+		// Another connection has issued the id, so this one is checked in the next round.
+		return failed, nil
 	}
 	if s.hasCheckedConnection(broker) {
 		maps.Copy(s.cluster.TopicIDs, found.TopicIDs)

@@ -62,7 +62,8 @@ func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []fail
 		if len(q.chunks) == 0 { // dropOutdated has emptied it.
 			continue
 		}
-		if errs[i] == nil && !s.isChecked(leaders[i], q.target.Topic) { // The producer id has changed since its check.
+		if errs[i] == nil && !s.isChecked(leaders[i], q.target.Topic) {
+			// The producer id has changed since its check.
 			errs[i] = wire.Unsent(errOtherCluster)
 		}
 		if errs[i] != nil {
@@ -159,8 +160,8 @@ func blockError(b *sarama.ProduceResponseBlock, client *wire.Client) error {
 	case b == nil:
 		return sarama.ErrIncompleteResponse
 	case errors.Is(b.Err, sarama.ErrNoError), errors.Is(b.Err, sarama.ErrDuplicateSequenceNumber):
-		// Sequence numbers are never reused, so a duplicate is this batch, appended by an earlier
-		// attempt.
+		// Sequence numbers that the broker may have appended are never given to other records. So a
+		// duplicate can only be this batch, appended by an earlier attempt.
 		return nil
 	default:
 		return client.BatchError(b)

@@ -90,8 +90,8 @@ func (d *delivery) checkSize(ctx context.Context, s *session, r *request) {
 	}
 }
 
-// applyTooLarge fails a record that was alone in its request. Other chunks are sent again by
-// shrinkRequests.
+// applyTooLarge fails a record that was alone in its request. Other chunks stay in their queues:
+// shrinkRequests splits those that are too large, and the next round sends them again.
 func (d *delivery) applyTooLarge(q *queue, r *request) {
 	c := q.chunks[0]
 	if len(r.chunks) > 1 || len(c.events) > 1 {

@@ -25,8 +25,8 @@ func (r *record) sizeAsBatch() int {
 	return batchOverhead + varintSize(body) + body
 }
 
-// knownLimit returns the topic's size limit, or 0 if it equals Kafka's default. The producer also
-// assumes that default when it cannot read the limit, so the value may be wrong.
+// knownLimit returns the topic's size limit, or 0 if that may be a guess. The producer assumes
+// Kafka's default when it cannot read the limit, so a limit equal to the default counts as unknown.
 func (q *queue) knownLimit() int {
 	if q.limit == wire.DefaultMessageBytes {
 		return 0

@@ -45,7 +45,8 @@ const (
 type FailingTopic struct {
 	Topic string
 	Code  problem.Code
-	// Cause is the meaning of the broker's error code. The broker's own message may quote a record.
+	// Cause explains the broker's error code. It leaves out the broker's own message, because that may
+	// quote a record.
 	Cause string
 	// Partitions are the failing ones, in ascending order. They are nil if no other partition works.
 	Partitions []int32
@@ -317,9 +318,10 @@ func (h *topicHealth) hasWorkingTopicBeside(name string) bool {
 	return false
 }
 
-// isFailing reports whether a topic fails as a whole. An outage counts only for failingFor after
-// its last failure, because otherwise a topic that has recovered would never be tried again. The
-// caller must hold mu.
+// isFailing reports whether a topic fails as a whole, and so cannot show that the cluster works. An
+// outage counts only for failingFor after its last failure, because otherwise no batch would find
+// out that the topic has recovered. A missing or forbidden topic that rows name counts until its
+// failure is forgotten. The caller must hold mu.
 func (h *topicHealth) isFailing(name string) bool {
 	t := h.byName[name]
 	if t == nil {

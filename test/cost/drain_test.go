@@ -42,8 +42,8 @@ func TestDrainKeepsItsBudgets(t *testing.T) {
 			assert.LessOrEqual(t, buffers, b.buffers, "buffers per event")
 			assert.LessOrEqual(t, allocations, b.allocations, "allocations per event")
 
-			// The batches stay in a settle that does not end. The drains took turns, because a process
-			// counts all allocations as one.
+			// The batches stay in a settle that does not end. Go counts allocations per process, so
+			// the drains above must not overlap.
 			database.Exec(t, f.Owner, "BEGIN")
 			database.Exec(t, f.Owner, "DELETE FROM outbox WHERE id = ANY ($1::text[]::int8[])", g.heldRows())
 			before := f.usage()

@@ -1,5 +1,5 @@
--- One relay publishes tens of thousands of events a second, so no burst that fits into a demo would need a second one.
--- Pauses limit a relay to about 400 a second, the same on any machine.
+-- One relay publishes tens of thousands of events a second, so no burst that fits into a demo would
+-- need a second one. Pauses limit a relay to about 400 a second, the same on any machine.
 
 -- By shard, each of a relay's four workers deletes the rows that it has published.
 CREATE FUNCTION relayfleet_demo.pause_per_row() RETURNS trigger LANGUAGE plpgsql AS $$

@@ -206,7 +206,8 @@ func (s *Store) findRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sql
 	for i, row := range listed {
 		candidates[i].listedRow = row
 	}
-	_ = s.bisect(ctx, conn, stmts, failed, candidates, func(row refusingRow) bool { // What it has found counts after an error too.
+	// The rows that bisect has found count even if it ends with an error.
+	_ = s.bisect(ctx, conn, stmts, failed, candidates, func(row refusingRow) bool {
 		isAdded := s.refusing.add(row)
 		found = found || isAdded
 		return isAdded && time.Now().Before(end)

@@ -195,9 +195,9 @@ func CreateIndexes(table outbox.Table, m outbox.Mapping) string {
 	return text.String()
 }
 
-// Probes are the statements whose plans the schema check examines, because their work must not grow
-// with the table.
-func (c Config) Probes(l sqlstore.Layout) []sqlstore.Probe {
+// PlanChecks returns the statements whose plans the schema check examines, because their work must
+// not grow with the table.
+func (c Config) PlanChecks(l sqlstore.Layout) []sqlstore.PlanCheck {
 	m, order, s := c.Mapping, c.Order, c.dialect().Statements(sqlstore.Config(c), l)
 	const batch = 500
 	token := newToken().String()
@@ -210,25 +210,25 @@ func (c Config) Probes(l sqlstore.Layout) []sqlstore.Probe {
 		args["fence"] = time.Unix(0, 0).UTC().Format(time.RFC3339)
 	}
 	claim := claimStatement(order, fullScan)
-	probe := func(name string, stmt sqlstore.Query, indexes []string, ordered bool) sqlstore.Probe {
+	check := func(name string, stmt sqlstore.Query, indexes []string, ordered bool) sqlstore.PlanCheck {
 		for i, suffix := range indexes {
 			indexes[i] = sqlstore.IndexName(c.Table, suffix)
 		}
-		return sqlstore.Probe{Name: name, SQL: stmt.SQL, Args: stmt.Args(args), Indexes: indexes, Ordered: ordered}
+		return sqlstore.PlanCheck{Name: name, SQL: stmt.SQL, Args: stmt.Args(args), Indexes: indexes, Ordered: ordered}
 	}
-	probes := []sqlstore.Probe{
-		probe(claim, s.Limited(claim, batch), claimIndexes(order), !order.ByKey),
-		probe("backlog", s.Get("backlog"), []string{"queue", "suspects", "failed"}, false),
-		probe("settle_sent", s.Get("settle_sent"), nil, true),
+	checks := []sqlstore.PlanCheck{
+		check(claim, s.Limited(claim, batch), claimIndexes(order), !order.ByKey),
+		check("backlog", s.Get("backlog"), []string{"queue", "suspects", "failed"}, false),
+		check("settle_sent", s.Get("settle_sent"), nil, true),
 	}
 	if m.Counter() != "" {
-		probes = append(probes, probe("claim_poison", s.Limited("claim_poison", batch), append(claimIndexes(order), "suspects"), true))
+		checks = append(checks, check("claim_poison", s.Limited("claim_poison", batch), append(claimIndexes(order), "suspects"), true))
 	}
 	if c.Retention != nil {
 		args["window"] = c.Retention.Window
-		probes = append(probes, probe("retention", s.Get("retention"), []string{"retention"}, true))
+		checks = append(checks, check("retention", s.Get("retention"), []string{"retention"}, true))
 	}
-	return probes
+	return checks
 }
 
 func claimIndexes(o sqlstore.Order) []string {

@@ -14,8 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-// Backlog measures all shards; backlog.sql has the limits. Events in flight count as eligible,
-// because the table does not show them.
+// Backlog measures all shards; backlog.sql has the limits. Events in flight count as eligible: a
+// claim writes nothing to its rows, so they look like waiting ones.
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	var found event.Backlog
 	err := s.watch(s.awaitFirstClaims(ctx), func(session *session) (err error) {
@@ -108,17 +108,12 @@ func (e *sampleExtras) scanSample(result pgx.CollectableRow) (event.Backlog, err
 // soon after a sample first lists it, although it has waited for much longer.
 type drawnNumbers struct {
 	mu sync.Mutex
-	// marks are the positions of the sequence at samples that reached their cap, in rising order.
-	marks []sequenceReading
+	// history has the sequence's numbers at samples that reached their cap, in rising order.
+	history []drawnNumber
 }
 
-type sequenceReading struct {
-	position int64
-	at       time.Time
-}
-
-// maxDrawnMarks limits the length of drawnNumbers.marks. It is enough for half a day of samples.
-const maxDrawnMarks = 10_000
+// maxDrawnHistory limits the length of the history. It is enough for half a day of samples.
+const maxDrawnHistory = 10_000
 
 // raiseAges corrects the ages in b. The first queued row has waited at least since the earliest
 // sample at which the sequence had reached its number. If the backlog is at its cap, raiseAges also
@@ -126,16 +121,16 @@ const maxDrawnMarks = 10_000
 func (d *drawnNumbers) raiseAges(b *event.Backlog, lowestHead *int64, position int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.marks = slices.DeleteFunc(d.marks, func(m sequenceReading) bool {
-		isSetBack := position < m.position
-		return lowestHead == nil || m.position < *lowestHead || isSetBack
+	d.history = slices.DeleteFunc(d.history, func(drawn drawnNumber) bool {
+		isSetBack := position < drawn.number
+		return lowestHead == nil || drawn.number < *lowestHead || isSetBack
 	})
-	if len(d.marks) > 0 {
-		age := time.Since(d.marks[0].at)
+	if len(d.history) > 0 {
+		age := time.Since(d.history[0].at)
 		b.OldestEligible, b.OldestUnsent = max(b.OldestEligible, age), max(b.OldestUnsent, age)
 	}
-	hasRisen := len(d.marks) == 0 || position > d.marks[len(d.marks)-1].position
-	if b.Eligible >= b.Cap && hasRisen && len(d.marks) < maxDrawnMarks {
-		d.marks = append(d.marks, sequenceReading{position, time.Now()})
+	hasRisen := len(d.history) == 0 || position > d.history[len(d.history)-1].number
+	if b.Eligible >= b.Cap && hasRisen && len(d.history) < maxDrawnHistory {
+		d.history = append(d.history, drawnNumber{position, time.Now()})
 	}
 }

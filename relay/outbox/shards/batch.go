@@ -192,7 +192,8 @@ func (c *connection) checkPositions(ctx context.Context, claim *claim) error {
 	for i := range claim.rows {
 		r := &claim.rows[i]
 		highest = max(highest, r.number)
-		if claim.isRetry && claim.view.Hides(r.keyHash, r.number) { // It was republished, or inserted by hand.
+		if claim.isRetry && claim.view.Hides(r.keyHash, r.number) {
+			// It was republished, or inserted by hand.
 			c.cursor.ForgetDelayed()
 		}
 	}
@@ -338,9 +339,11 @@ func (c *connection) settleByCTID(ctx context.Context, claim *claim, some []*row
 	return false, err
 }
 
-// Finish frees the shards of a batch. It must be called even if Settle has failed. Events without a
-// recorded outcome are claimed again, and have used no attempt. unacked says that a healthy broker
-// has left some events unacknowledged, so the batch may hold a poison event (guarantee I10).
+// Finish frees the shards of a batch. It must be called even if Settle has failed. Published rows
+// that are still in the table go to pendingRemoval. Other events without a recorded outcome are
+// claimed again, and have used no attempt. unacked says that a healthy broker has left some events
+// unacknowledged, so the batch may hold a poison event (guarantee I10). If such an event was sent
+// alone and is in no open journal entry, Finish schedules a retry, which counts as an attempt.
 func (s *Store) Finish(ctx context.Context, b event.Batch, unacked bool) {
 	claim, err := claimOf(b)
 	if err != nil || len(claim.scans) == 0 {

@@ -174,8 +174,9 @@ func (c *claim) limitBytes() {
 	c.resize(listed, len(c.rows))
 }
 
-// resize tells the planner that only the first fit of the listed rows had room in the batch. The
-// planner adapts the size of the next claims, and the shards that were cut off keep their turn.
+// resize tells the planner how many rows were listed, and how many of them had room in the batch.
+// The planner shrinks or enlarges the next claims, and the shards that were cut off keep their
+// turn.
 func (c *claim) resize(listed, fit int) {
 	c.session.planner.resize(listed, fit, c.request.Rows)
 	if 0 < fit && fit < listed {
@@ -209,7 +210,8 @@ func (c *claim) remove(matches func(*row) bool) {
 // keepForNextScan notes that a row is still queued, so that the position of its shard does not move
 // past it.
 func (c *claim) keepForNextScan(r *row) {
-	if scan := c.scanOf(r.keyHash); scan != nil { // A journal repeat also has rows of unreserved shards.
+	if scan := c.scanOf(r.keyHash); scan != nil {
+		// A journal repeat also has rows of unreserved shards.
 		scan.resumeAt = min(scan.resumeAt, r.number)
 	}
 }
@@ -414,7 +416,8 @@ func (c *connection) abandon(ctx context.Context, claim *claim, err error) error
 	// single out the row.
 	mayBeContent := !claim.needsCrashEntry && !claim.isListed && (timedOut || mayBeRow)
 	for _, scan := range claim.scans {
-		if timedOut && !claim.isListed { // The server may have sent some rows before it met too many dead ones.
+		if timedOut && !claim.isListed {
+			// The server may have sent some rows before it met too many dead ones.
 			c.cursor.TimedOut(scan.shard)
 		}
 		switch {

@@ -7,11 +7,12 @@
 //
 // # The parts
 //
-// All that a relay knows about its shards belongs to one database session, and is discarded when
-// that session ends. So nothing that it knew survives a failover. The one exception is
-// pendingRemoval, the list of published rows that could not be removed: the next session inherits
-// it, and checks each row again. With delivery exactly once, the journal table keeps that list
-// instead.
+// What a relay knows about its shards belongs to one database session, and is discarded when that
+// session ends, as in a failover. Three things outlive the session. The next session inherits
+// pendingRemoval, the list of published rows that could not be removed, and checks each row again;
+// with delivery exactly once, the journal table keeps that list instead. Store.survivals has the
+// crash entries that the relay must take back, and Store.history lets the relay notice that the
+// database has lost commits.
 //
 //	owner.Session  which shards the relay holds, until when, and which of them a batch has reserved
 //	cursor.Cursor  where the next scan of each shard may start, whoever owns it
@@ -39,9 +40,10 @@
 // (journal_takeover.go). Package journal has the protocol.
 //
 // Four jobs run beside the batches (Store.Run). Balance sends heartbeats, and takes or gives up
-// shards. FollowTable finds due retries, and raises the low watermark when that is worth its cost
-// (positions.go). FindLowRows searches for rows below the scan positions (search.go).
-// TakeBackCrashes corrects the crash table after batches that the relay has survived (crashes.go).
+// shards. followTableByNeed finds due retries, tries again to remove the rows in pendingRemoval,
+// and raises the low watermark when that is worth its cost (positions.go). FindLowRows searches for
+// rows below the scan positions (search.go). TakeBackCrashes corrects the crash table after batches
+// that the relay has survived (crashes.go).
 //
 // # Dead rows
 //

@@ -307,7 +307,8 @@ func countRepeated(settlements []event.Settlement) (counts event.RowCounts) {
 func (c *connection) doubtRowsNamedElsewhere(ctx context.Context, table []journal.Record, taken []int64) error {
 	var others namedRows
 	for i := range table {
-		if r := &table[i]; !slices.Contains(taken, r.Shard) { // followJournal handles the records of taken shards.
+		if r := &table[i]; !slices.Contains(taken, r.Shard) {
+			// followJournal handles the records of taken shards.
 			others.addEntry(r)
 			// The lists of published rows are long, so only those from before this relay started are
 			// checked. A change of the key column needs a restart.

@@ -35,13 +35,15 @@ type load struct {
 	// capacity is the highest rate of rows in a backlog since needsHelp was set, or 0 if unknown.
 	capacity float64
 	// calm and latest are the start and the end of the period over which the table's rate is measured.
+	// Numbers stand for events. Gaps between them make the table seem busier than it is, which only
+	// keeps the shards spread.
 	calm, latest drawnNumber
 	// activeAt is when a claim last saw a higher number than the one before it.
 	activeAt time.Time
 }
 
-// drawnNumber is the highest number that was known at some time. Numbers stand for events. Gaps
-// between them make the table seem busier than it is, which only keeps the shards spread.
+// drawnNumber is the highest number that the table's sequence was known to have given out at some
+// time.
 type drawnNumber struct {
 	number int64
 	at     time.Time

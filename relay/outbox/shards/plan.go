@@ -307,7 +307,8 @@ func (p *planner) chooseQueued(view *cursor.View, free []int64, request event.Cl
 	suspected := request.SuspectedPoison
 	chosen := slices.DeleteFunc(slices.Clone(free), func(id int64) bool { return p.shards[id].queued.isSuspected() != suspected })
 	slices.SortStableFunc(chosen, func(a, b int64) int { return p.shards[a].queued.claimedAt.Compare(p.shards[b].queued.claimedAt) })
-	if suspected { // Healthy shards of a crashed batch must not wait until the poison event has failed.
+	if suspected {
+		// Healthy shards of a crashed batch must not wait until the poison event has failed.
 		slices.SortStableFunc(chosen, func(a, b int64) int {
 			x, y := &p.shards[a].queued, &p.shards[b].queued
 			return cmp.Or(cmp.Compare(x.crashes.Setbacks(), y.crashes.Setbacks()), x.claimedAt.Compare(y.claimedAt))

@@ -73,9 +73,9 @@ const (
 	// maxReadCost caps the remembered duration of a read, so that one very slow read does not stop the
 	// watermark for long.
 	maxReadCost = 100 * time.Millisecond
-	// affordableRead is how much longer a read of pg_locks may take than the time that it saves, if
-	// every claim has to repeat it. Claims must do so once the watermark has passed a writer without
-	// an XID.
+	// The watermark can pass an open writer that has no XID, but every claim must then read pg_locks.
+	// The relay accepts that only if one such read takes at most affordableRead longer than the time
+	// that the higher watermark saves a claim.
 	affordableRead = 10 * time.Millisecond
 )
 
@@ -117,7 +117,8 @@ func (c *connection) compareSequence(ctx context.Context) error {
 	switch {
 	case slices.Contains(behind, true):
 		return sqlstore.Config(c.store.config).SequenceBehind()
-	case err != nil && !postgres.Classify(err).Overload: // A search that times out must not stop a large backlog.
+	case err != nil && !postgres.Classify(err).Overload:
+		// A search that times out must not stop a large backlog.
 		return err
 	}
 	return nil

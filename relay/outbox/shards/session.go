@@ -110,7 +110,8 @@ func (s *Store) connect(ctx context.Context) (*session, error) {
 		return nil, err
 	}
 	p := &planner{cursor: cursor.New(), journal: s.newJournal()}
-	if previous := s.session.Load(); previous != nil && p.journal == nil { // Otherwise the journal table lists these rows.
+	if previous := s.session.Load(); previous != nil && p.journal == nil {
+		// With a journal, the journal table lists the published rows that are still to be removed.
 		p.pending = previous.planner.leftToNextSession()
 	}
 	tableLoad := &load{}

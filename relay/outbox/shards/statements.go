@@ -77,23 +77,23 @@ func (c Config) SequenceQueries(l sqlstore.Layout) (sequencePosition, behind str
 	return stmts.Get("sequence_position").SQL, stmts.Get("sequence_behind", "WithoutListing").SQL
 }
 
-// Probes returns the statements whose plans the schema check examines, because their work must not
-// grow with the table.
-func (c Config) Probes(l sqlstore.Layout) []sqlstore.Probe {
+// PlanChecks returns the statements whose plans the schema check examines, because their work must
+// not grow with the table.
+func (c Config) PlanChecks(l sqlstore.Layout) []sqlstore.PlanCheck {
 	one := []int64{0}
 	args := pgx.NamedArgs{
 		"shards": one, "firsts": one, "lasts": one, "keys": one, "pending_removal": []int64{}, "limit": 500, "max_bytes": sqlstore.ChunkBytes,
 		"key_firsts": one, "unlisted_from": 0, "due_from": dueFrom(beginning), "skipped_keys": one, "skipped_numbers": one,
 		"audit_records": beginning.AuditRecords(),
 	}
-	probe := func(name string, indexes ...string) sqlstore.Probe {
+	check := func(name string, indexes ...string) sqlstore.PlanCheck {
 		for i, suffix := range indexes {
 			indexes[i] = sqlstore.IndexName(c.Table, suffix)
 		}
 		stmt := c.dialect().Render(name, l)
-		return sqlstore.Probe{Name: name, SQL: stmt.SQL, Args: stmt.Args(args), Indexes: indexes, Ordered: true}
+		return sqlstore.PlanCheck{Name: name, SQL: stmt.SQL, Args: stmt.Args(args), Indexes: indexes, Ordered: true}
 	}
-	return []sqlstore.Probe{probe("claim", "shards"), probe("due_shards", "due"), probe("blocked_keys", "delayed", "halted")}
+	return []sqlstore.PlanCheck{check("claim", "shards"), check("due_shards", "due"), check("blocked_keys", "delayed", "halted")}
 }
 
 // Statements returns every statement that a store sends for this table.

@@ -80,7 +80,8 @@ func (c *connection) listDelayedKeys(ctx context.Context, state surveyState) err
 	}
 	c.retries.hasTooManyKeys.Store(len(heads) > maxKeys)
 	if len(heads) > maxKeys {
-		c.cursor.ForgetDelayed() // Without a listing, only a scan from the beginning finds a retry with an old due time.
+		// Without a listing, only a scan from the beginning finds a retry with an old due time.
+		c.cursor.ForgetDelayed()
 		return nil
 	}
 	c.cursor.Listed(before, heads, isComplete)

@@ -21,7 +21,8 @@ FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 LEFT JOIN pg_attribute AS a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
 LEFT JOIN LATERAL (
-    -- From the column's type through all domains to the base type. The modifier of a varchar is its length plus 4.
+    -- From the column's type through all domains to the base type. The modifier of a varchar is its
+    -- length plus 4.
     WITH RECURSIVE chain AS (
         SELECT a.atttypid AS oid, a.atttypmod AS modifier, false AS not_null
         UNION ALL

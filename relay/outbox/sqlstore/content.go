@@ -253,7 +253,8 @@ type PayloadBuffer struct {
 // Reuse returns an empty buffer for a batch like b's. It may overwrite b's payloads.
 func (b *PayloadBuffer) Reuse() PayloadBuffer {
 	if size := min(b.needed, maxReusedBytes); size > cap(b.space) {
-		return PayloadBuffer{space: make([]byte, 0, size+size/8)} // The next batch may be a little larger.
+		// The next batch may be a little larger.
+		return PayloadBuffer{space: make([]byte, 0, size+size/8)}
 	}
 	return PayloadBuffer{space: b.space[:0]}
 }

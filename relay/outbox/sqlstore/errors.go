@@ -60,7 +60,8 @@ func IsCausedByRow(err error) bool {
 // rowErrorCodes are prefixes of SQLSTATE codes (PostgreSQL's manual, appendix A).
 var rowErrorCodes = []string{
 	"21", "22", "23", // More than one row, data, constraints.
-	"38", "39", "45", "P0", // Functions of triggers, and what these raise; 45 is the standard's class for that.
+	"38", "39", "P0", // Functions of triggers, and what these raise.
+	"45",    // The SQL standard's class for an exception that a trigger raises.
 	"54",    // A value that is too large for an index.
 	"XX001", // Damaged data.
 }
@@ -70,7 +71,8 @@ var rowErrorCodes = []string{
 // another table.
 func IsCausedByTrigger(err error) bool {
 	server, ok := errors.AsType[*pgconn.PgError](err)
-	if !ok || !strings.Contains(server.Where, "PL/") { // The context names the language in every translation.
+	if !ok || !strings.Contains(server.Where, "PL/") {
+		// The context names the language in every translation.
 		return false
 	}
 	return !slices.ContainsFunc(transientCodes, func(code string) bool { return strings.HasPrefix(server.Code, code) })

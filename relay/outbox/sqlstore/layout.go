@@ -201,9 +201,9 @@ func TruncateName(name, suffix string) string {
 	return strings.ToValidUTF8(name[:min(len(name), maxName-len(suffix))], "") + suffix
 }
 
-// Probe is a statement as a relay sends it, with arguments that match no row. The schema check
-// passes it to EXPLAIN, and never runs it.
-type Probe struct {
+// PlanCheck is a statement as a relay sends it, with arguments that match no row, and what its plan
+// must look like. The schema check passes the statement to EXPLAIN, and never runs it.
+type PlanCheck struct {
 	// Name is that of its file.
 	Name string
 	SQL  string

@@ -46,7 +46,8 @@ func newStatement(text string) Query {
 	for _, match := range parameterName.FindAllStringSubmatch(text, -1) {
 		names[match[1]] = match[1]
 	}
-	sql, ordered, _ := names.RewriteQuery(context.Background(), nil, text, nil) // Only strict arguments can fail.
+	// Only strict arguments can fail.
+	sql, ordered, _ := names.RewriteQuery(context.Background(), nil, text, nil)
 	s := Query{SQL: sql}
 	for _, name := range ordered {
 		s.parameters = append(s.parameters, name.(string))

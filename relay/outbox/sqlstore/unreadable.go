@@ -91,9 +91,9 @@ func (r *Reader) readAlone(ctx context.Context, i int) error {
 	if bytes := r.Rows[i].Bytes; bytes > maxEventBytes {
 		return r.refuse(ctx, i, fmt.Sprintf("the event is too large: its size of %d bytes or more exceeds the limit of %d", bytes, maxEventBytes))
 	}
-	probe := r.startProbe(ctx, i)
+	finishOutline := r.startOutline(ctx, i)
 	err := r.readChunk(ctx, []int{i})
-	outline, isQuick := probe(IsTimeout(err))
+	outline, isQuick := finishOutline(IsTimeout(err))
 	switch {
 	case err == nil:
 		r.chunkRows *= 2
@@ -124,7 +124,8 @@ func (r *Reader) setInvalid(i int, o outline, reason string) {
 	key := r.Rows[i].Key
 	o.event.Row, o.event.Invalid = key.ID, reason
 	r.Rows[i] = ClaimedRow{Key: key, Bytes: int64(len(o.event.Key)), Event: o.event, IsRead: o.exists, isGone: !o.exists}
-	if o.event.Key == nil && r.Table.config.Order.ByKey { // The publisher needs the key to block its later events.
+	if o.event.Key == nil && r.Table.config.Order.ByKey {
+		// The publisher needs the key to block its later events.
 		r.cutAt(i + 1)
 	}
 }
@@ -147,11 +148,11 @@ func (r *Reader) readOutline(ctx context.Context, i int) (o outline, err error) 
 	return o, err
 }
 
-// startProbe helps to tell a slow row from a slow database or a frozen relay. If the row's read is
-// still running halfway to its timeout, the probe reads the row's outline on another connection. A
-// quick response shows that the row is at fault. Call finish after the read. If the probe has not
-// started by then, finish runs it only if isNeeded is set.
-func (r *Reader) startProbe(ctx context.Context, i int) (finish func(isNeeded bool) (o outline, isQuick bool)) {
+// startOutline helps to tell a slow row from a slow database or a frozen relay. If the row's read
+// is still running halfway to its timeout, a second query reads the row's outline on another
+// connection. A quick response shows that the row is at fault. Call finish after the read. If the
+// second query has not started by then, finish runs it only if isNeeded is set.
+func (r *Reader) startOutline(ctx context.Context, i int) (finish func(isNeeded bool) (o outline, isQuick bool)) {
 	var (
 		timeout = r.Table.db.StatementTimeout()
 		due     = time.Now().Add(timeout / 2)
@@ -159,18 +160,18 @@ func (r *Reader) startProbe(ctx context.Context, i int) (finish func(isNeeded bo
 		found   outline
 		isQuick bool
 	)
-	probe := func() {
+	read := func() {
 		defer close(done)
 		var err error
 		found, err = r.readOutline(ctx, i)
 		isQuick = err == nil && time.Since(due) < timeout/5
 	}
-	timer := time.AfterFunc(timeout/2, probe)
+	timer := time.AfterFunc(timeout/2, read)
 	return func(isNeeded bool) (outline, bool) {
 		if !timer.Stop() {
 			<-done
 		} else if isNeeded {
-			probe()
+			read()
 		}
 		return found, isQuick
 	}

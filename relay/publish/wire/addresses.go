@@ -28,7 +28,8 @@ func (c *Client) refreshMetadata(topics ...string) error {
 	if len(c.sarama.Brokers()) > 1 { // Leave time to ask another broker after one has timed out.
 		timeLimit += c.config.RequestTimeout + ResponseMargin
 	}
-	for len(c.sarama.Brokers()) > 0 { // sarama forgets each broker that fails, until a response names it again.
+	for len(c.sarama.Brokers()) > 0 {
+		// sarama forgets each broker that fails, until a response names it again.
 		c.dialer.openOnly.Store(true)
 		err := c.sarama.RefreshMetadata(topics...)
 		c.dialer.openOnly.Store(false)

@@ -278,7 +278,8 @@ func IsBrokerError(err error) bool {
 // IsTopicError reports whether the broker says that a topic is missing or forbidden.
 func IsTopicError(err error) bool {
 	if errors.Is(err, sarama.ErrInvalidTopic) {
-		return true // Kafka returns this for its internal topics. Rows that name one must not stop the fleet.
+		// Kafka returns this for its internal topics. Rows that name one must not stop the fleet.
+		return true
 	}
 	code := Classify(err).Code
 	return IsBrokerError(err) && (code == problem.TopicMissing || code == problem.TopicForbidden) && !errors.Is(err, sarama.ErrClusterAuthorizationFailed)

@@ -33,7 +33,8 @@ func (c *Client) NewestRecords(ctx context.Context, from TopicPartition, count i
 			earlier, err = c.lastInRange(from, start, end, count-len(newest))
 			newest, end = append(earlier, newest...), start
 		}
-		if errors.Is(err, sarama.ErrOffsetOutOfRange) { // Retention has deleted the older records meanwhile.
+		if errors.Is(err, sarama.ErrOffsetOutOfRange) {
+			// Retention has deleted the older records meanwhile.
 			err = nil
 		}
 		return newest, err
@@ -54,7 +55,8 @@ func (c *Client) lastInRange(from TopicPartition, offset, end int64, count int) 
 			return nil, err
 		}
 		if block.LastStableOffset >= 0 {
-			end = min(end, block.LastStableOffset) // The broker withholds everything behind an open transaction.
+			// The broker withholds everything behind an open transaction.
+			end = min(end, block.LastStableOffset)
 		}
 		switch records, next := committedRecords(from, block); {
 		case next <= asked:
@@ -82,7 +84,8 @@ func (c *Client) fetch(from TopicPartition, offset int64) (*sarama.FetchResponse
 		return nil, err
 	}
 	switch block := response.GetBlock(from.Topic, from.Partition); {
-	case block == nil && response.ThrottleTime > 0: // sarama waits out the throttle time before the next request.
+	case block == nil && response.ThrottleTime > 0:
+		// sarama waits out the throttle time before the next request.
 		return c.fetch(from, offset)
 	case block == nil:
 		return nil, sarama.ErrIncompleteResponse
@@ -101,7 +104,8 @@ func committedRecords(from TopicPartition, block *sarama.FetchResponseBlock) (re
 	isAborting := map[int64]bool{}
 	for _, set := range block.RecordsSet {
 		batch := set.RecordBatch
-		if batch == nil || batch.PartialTrailingRecord { // The formats before Kafka 0.11 have no headers, and so no event id.
+		if batch == nil || batch.PartialTrailingRecord {
+			// The formats before Kafka 0.11 have no headers, and so no event id.
 			continue
 		}
 		next = batch.LastOffset() + 1

@@ -73,7 +73,8 @@ func (c *checkedConn) scan(p []byte) error {
 		}
 		n := min(lengthBytes-len(c.prefix), len(p))
 		c.prefix, p = append(c.prefix, p[:n]...), p[n:]
-		if len(c.prefix) >= 2 && c.prefix[0] == 21 && c.prefix[1] == 3 { // A TLS alert. As a length it would exceed 300 MiB.
+		if len(c.prefix) >= 2 && c.prefix[0] == 21 && c.prefix[1] == 3 {
+			// A TLS alert. As a length it would exceed 300 MiB.
 			return handshakeError{fmt.Errorf("%w: %w", errTLSRequired, io.ErrUnexpectedEOF)}
 		}
 		if len(c.prefix) < lengthBytes {

@@ -92,7 +92,8 @@ func newLogin(c Config, identity *secret.Identity, files fileContents) (*login, 
 	case settings.ScramSHA256, settings.ScramSHA512:
 		l.scram, err = newScramClient(l.mechanism, files)
 	case settings.Plain:
-		if strings.ContainsRune(files.username+files.password, 0) { // PLAIN separates its fields with NUL.
+		if strings.ContainsRune(files.username+files.password, 0) {
+			// PLAIN separates its fields with NUL.
 			err = invalidCredentials("user name or password holds a NUL", problem.DetailUsername, problem.DetailPassword)
 		}
 	}

@@ -281,7 +281,8 @@ func (c *Client) AskCluster(ctx context.Context, broker *sarama.Broker, topics [
 		response, err := broker.GetMetadata(sarama.NewMetadataRequest(kafkaVersion, topics))
 		if err != nil {
 			_ = broker.Close() // The next round reconnects.
-		} else if len(response.Brokers) == 0 { // With ZooKeeper, a broker that has just started knows no topic yet.
+		} else if len(response.Brokers) == 0 {
+			// With ZooKeeper, a broker that has just started knows no topic yet.
 			err = sarama.ErrOutOfBrokers
 		}
 		return response, err

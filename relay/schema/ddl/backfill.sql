@@ -2,7 +2,8 @@
 DECLARE
     old_row record;
 BEGIN
-    -- Existing rows get negative numbers, the newest first, so that an interrupted run can go on below the lowest.
+    -- Existing rows get negative numbers, the newest first, so that an interrupted run can go on
+    -- below the lowest.
     FOR old_row IN
         SELECT u.*, (SELECT least(min(n.{{.Column}}), 0) FROM {{.Table}} AS n)
                    - row_number() OVER (ORDER BY u.created DESC, u.age, u.command DESC, u.ctid DESC) AS number

@@ -1,5 +1,5 @@
--- Crashes of relays by shard, shared by several outboxes. It finds an event that crashes relays. Shard -1 records that
--- relays may publish the rows that an outbox holds.
+-- Crashes of relays by shard, shared by several outboxes. It finds an event that crashes relays.
+-- Shard -1 records that relays may publish the rows that an outbox holds.
 CREATE TABLE IF NOT EXISTS {{.Table}} (
     outbox          oid         NOT NULL,
     shard           integer     NOT NULL CONSTRAINT relayfleet_adoption CHECK (shard >= -1),

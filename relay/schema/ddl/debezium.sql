@@ -1,5 +1,5 @@
--- The table of Debezium's outbox event router, plus the claim columns. The application must keep its rows: a relay never
--- sees a row that is deleted in the inserting transaction.
+-- The table of Debezium's outbox event router, plus the claim columns. The application must keep
+-- its rows: a relay never sees a row that is deleted in the inserting transaction.
 CREATE TABLE {{.Table}} (
     id              uuid        PRIMARY KEY,
     aggregatetype   varchar(255) NOT NULL,                    -- topic: outbox.event.<aggregatetype>

@@ -1,4 +1,5 @@
--- The fleet and the destination of each protected outbox. Other fleets publish an outbox only to that destination.
+-- The fleet and the destination of each protected outbox. Other fleets publish an outbox only to
+-- that destination.
 CREATE TABLE IF NOT EXISTS {{.Table}} (
     outbox_schema        text        NOT NULL,  -- names, so that the record also holds in a restored copy
     outbox_table         text        NOT NULL,

@@ -1,4 +1,5 @@
--- What relays with delivery ExactlyOnce are sending, one row per outbox and shard. Emptying it can cause duplicates.
+-- What relays with delivery ExactlyOnce are sending, one row per outbox and shard. Emptying it can
+-- cause duplicates.
 CREATE TABLE IF NOT EXISTS {{.Table}} (
     outbox          oid         NOT NULL,  -- a regclass could not be restored without its table
     shard           bigint      NOT NULL,

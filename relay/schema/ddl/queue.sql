@@ -1,5 +1,6 @@
--- The Queue table. The application inserts topic, key, payload and headers in the transaction of its business change.
--- Relays delete published rows, and write the last five columns only for refused events or to keep rows.
+-- The Queue table. The application inserts topic, key, payload and headers in the transaction of
+-- its business change. Relays delete published rows, and write the last five columns only for
+-- refused events or to keep rows.
 CREATE TABLE {{.Table}} (
     id              bigint      {{.Identity}} PRIMARY KEY,
     event_id        uuid        NOT NULL DEFAULT gen_random_uuid(), -- the event's identity, the same in every attempt

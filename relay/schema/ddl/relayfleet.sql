@@ -1,5 +1,5 @@
--- The Relayfleet table. The application inserts event_id, topic, key, payload and headers in the transaction of its
--- business change; relays maintain the other columns.
+-- The Relayfleet table. The application inserts event_id, topic, key, payload and headers in the
+-- transaction of its business change; relays maintain the other columns.
 CREATE TABLE {{.Table}} (
     id              bigint      {{.Identity}} PRIMARY KEY,
     event_id        uuid        NOT NULL,                     -- the event's identity, the same in every attempt

@@ -1,5 +1,5 @@
--- The audit table of replays and discards, shared by several outboxes. The statement that changes a row also writes its entry,
--- so a restarted replay skips that row.
+-- The audit table of replays and discards, shared by several outboxes. The statement that changes a
+-- row also writes its entry, so a restarted replay skips that row.
 CREATE TABLE IF NOT EXISTS {{.Table}} (
     replay          bytea       NOT NULL,                     -- which replay: status.request of the OutboxReplay
     event           text        NOT NULL,                     -- the event's identity

@@ -1,5 +1,6 @@
--- Numeric statuses. Relays use 0 READY, 1 INPROGRESS, 2 SENT and 3 FAILED, and ignore the consumer's 5 CONSUMING and 4
--- CONSUMED. For a published or failed row, next_attempt_at holds the time of that outcome.
+-- Numeric statuses. Relays use 0 READY, 1 INPROGRESS, 2 SENT and 3 FAILED, and ignore the
+-- consumer's 5 CONSUMING and 4 CONSUMED. For a published or failed row, next_attempt_at holds the
+-- time of that outcome.
 CREATE TABLE {{.Table}} (
     id              bigint      {{.Identity}} PRIMARY KEY,
     event_id        uuid        NOT NULL,

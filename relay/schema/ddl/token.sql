@@ -1,5 +1,5 @@
--- A claimed row stays PENDING and has a token and a lease. There is no generation, so only the token fences a claim. The
--- text id has no order, so ordering by key needs an additional column.
+-- A claimed row stays PENDING and has a token and a lease. There is no generation, so only the
+-- token fences a claim. The text id has no order, so ordering by key needs an additional column.
 CREATE TABLE {{.Table}} (
     event_id        text        PRIMARY KEY,
     status          text        NOT NULL DEFAULT 'PENDING' CHECK (status IN ('PENDING', 'SENT', 'FAILED')),

@@ -146,7 +146,7 @@ func (o Outbox) Store() rows.Config {
 // StoreSQL is what the checks need to know of either store.
 type StoreSQL interface {
 	Indexes(sqlstore.Layout) []sqlstore.Index
-	Probes(sqlstore.Layout) []sqlstore.Probe
+	PlanChecks(sqlstore.Layout) []sqlstore.PlanCheck
 	Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statement
 	SequenceQueries(sqlstore.Layout) (position, behind string)
 }

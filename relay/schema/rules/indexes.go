@@ -121,7 +121,7 @@ func VirtualKey(f facts.Facts) []Finding {
 // its index or cannot run.
 func Plans(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	var unsuitable []string
-	for _, p := range f.StoreSQL().Probes(f.Layout) {
+	for _, p := range f.StoreSQL().PlanChecks(f.Layout) {
 		lacksIndex := slices.ContainsFunc(f.MissingIndexes, func(i sqlstore.Index) bool { return slices.Contains(p.Indexes, i.Name) })
 		if lacksIndex || f.IsRefused(p.Name) || p.Name == "retention" && !f.Relation.MayDelete {
 			continue
@@ -145,7 +145,7 @@ func Plans(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, er
 	}}, nil
 }
 
-func explain(ctx context.Context, db *facts.Session, f facts.Facts, p sqlstore.Probe) (planNode, error) {
+func explain(ctx context.Context, db *facts.Session, f facts.Facts, p sqlstore.PlanCheck) (planNode, error) {
 	var text string
 	batch := &pgx.Batch{}
 	sql := f.Render("check_plan", facts.Fragments{"Statement": p.SQL})

@@ -1,5 +1,5 @@
--- Counts lost events and stale writes per time span. $1 holds the ascending start times. The first span also covers
--- everything before it.
+-- Counts lost events and stale writes per time span. $1 holds the ascending start times. The first
+-- span also covers everything before it.
 WITH span AS (
     SELECT number, CASE number WHEN 1 THEN '-infinity' ELSE began END AS began,
            lead(began, 1, 'infinity') OVER (ORDER BY number) AS ended

@@ -1,4 +1,5 @@
--- Every delivery of an event that had been delivered before, with the time of the delivery before it.
+-- Every delivery of an event that had been delivered before, with the time of the delivery before
+-- it.
 WITH repeated AS (
     SELECT DISTINCT event_id FROM /*schema*/public.repeats
 ), delivery AS (

@@ -1,4 +1,5 @@
--- Records each repeat of an entry. A relay counts a repeat as failed before it begins, and takes that back afterwards.
+-- Records each repeat of an entry. A relay counts a repeat as failed before it begins, and takes
+-- that back afterwards.
 CREATE TABLE /*schema*/public.repeated_entries (
     at     timestamptz NOT NULL DEFAULT clock_timestamp(),
     client text        NOT NULL DEFAULT current_setting('application_name'),

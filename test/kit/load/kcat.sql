@@ -1,5 +1,6 @@
--- Compares the records that kcat has read with the consumer's. $1 is the topic's ID; $2 to $4 are the event IDs, partitions
--- and offsets. The table repeats names no topic, so a record that kcat lacks shows in the number of deliveries.
+-- Compares the records that kcat has read with the consumer's. $1 is the topic's ID; $2 to $4 are
+-- the event IDs, partitions and offsets. The table repeats names no topic, so a record that kcat
+-- lacks shows in the number of deliveries.
 WITH kcat AS MATERIALIZED (
     SELECT * FROM unnest($2::uuid[], $3::bigint[], $4::bigint[]) AS k (event_id, partition, "offset")
 ), unknown AS (

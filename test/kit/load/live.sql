@@ -1,6 +1,7 @@
 -- Samples a running load in one snapshot. All orders up to the id $1 are known to be received.
 SELECT count(*) AS committed_since,
-       -- An event in transit is briefly neither unsent nor received, so it counts as lost only after 5 s.
+       -- An event in transit is briefly neither unsent nor received, so it counts as lost only
+       -- after 5 s.
        count(*) FILTER (WHERE r.event_id IS NULL AND x.status = 'SENT'
                           AND x.sent_at < statement_timestamp() - interval '5 seconds') AS lost,
        -- A deleted row leaves no time, so the caller measures the 5 s.
@@ -11,7 +12,8 @@ SELECT count(*) AS committed_since,
        (SELECT count(*) FROM /*with status*/public.outbox AS x WHERE status = 'FAILED') AS failed,
        (SELECT COALESCE(sum(deliveries), 0)::bigint FROM /*schema*/public.consumed) AS deliveries,
        (SELECT count(*) FROM /*schema*/public.repeats) AS duplicates,
-       -- After a minute, no open transaction can still add a lower id. The CASE is needed because LEAST ignores NULL.
+       -- After a minute, no open transaction can still add a lower id. The CASE is needed because
+       -- LEAST ignores NULL.
        CASE WHEN min(o.placed_at) < statement_timestamp() - interval '1 minute' THEN
            LEAST(min(o.id) FILTER (WHERE r.event_id IS NULL) - 1,
                  max(o.id) FILTER (WHERE o.placed_at < statement_timestamp() - interval '1 minute'))

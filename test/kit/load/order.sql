@@ -1,5 +1,6 @@
--- Counts ordering violations; see Verdict. Per key, orders.id is the commit order, and per partition the offset is
--- the delivery order. Each of the $1 changes of the partition count may add one partition to a key.
+-- Counts ordering violations; see Verdict. Per key, orders.id is the commit order, and per
+-- partition the offset is the delivery order. Each of the $1 changes of the partition count may add
+-- one partition to a key.
 WITH first_seen AS (
     SELECT o.id, o.key, o.event_id, r.event_id IS NOT NULL AS seen,
            max(o.id) FILTER (WHERE r.event_id IS NOT NULL) OVER (PARTITION BY o.key) AS latest,

@@ -1,5 +1,5 @@
--- Stores received records. $1 is the topic's ID; $2 to $5 are the event IDs, partitions, offsets and timestamps. All
--- CTEs see the same snapshot, so row_number detects duplicates within one call.
+-- Stores received records. $1 is the topic's ID; $2 to $5 are the event IDs, partitions, offsets
+-- and timestamps. All CTEs see the same snapshot, so row_number detects duplicates within one call.
 WITH arrived AS MATERIALIZED (
     SELECT a.*, row_number() OVER (PARTITION BY a.event_id ORDER BY a.place) AS nth
     FROM unnest($2::uuid[], $3::integer[], $4::bigint[], $5::timestamptz[])

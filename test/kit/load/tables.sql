@@ -33,7 +33,8 @@ CREATE TABLE /*schema*/public.corrupt (
     "offset"  bigint  NOT NULL
 );
 
--- The consumer's offsets. They commit with the receipts, so that a restart misses and repeats nothing.
+-- The consumer's offsets. They commit with the receipts, so that a restart misses and repeats
+-- nothing.
 CREATE TABLE /*schema*/public.consumed (
     topic       uuid    NOT NULL,
     partition   integer NOT NULL,

@@ -1,9 +1,9 @@
--- Records stale writes by comparing old and new rows, independently of the relays' guard. The table's owner is
--- exempt.
+-- Records stale writes by comparing old and new rows, independently of the relays' guard. The
+-- table's owner is exempt.
 --
--- A claim of a READY or expired row and a replay of a FAILED row raise the generation by one. Every other write keeps
--- the generation and must come from the claiming client within its lease. The exception is abandoning a poison event,
--- which happens after the lease.
+-- A claim of a READY or expired row and a replay of a FAILED row raise the generation by one. Every
+-- other write keeps the generation and must come from the claiming client within its lease. The
+-- exception is abandoning a poison event, which happens after the lease.
 --
 -- Relay sessions disable hash joins, without which these joins are quadratic.
 CREATE FUNCTION /*schema*/public.watch() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET enable_hashjoin = on AS $$

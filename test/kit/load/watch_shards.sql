@@ -1,5 +1,6 @@
--- Records writes by relays that do not hold the row's shard. A relay's connections share an application_name. The
--- table's owner is exempt, and so are replays and retention, which need no shard.
+-- Records writes by relays that do not hold the row's shard. A relay's connections share an
+-- application_name. The table's owner is exempt, and so are replays and retention, which need no
+-- shard.
 
 CREATE FUNCTION /*schema*/public.shard_of(key text, id bigint) RETURNS bigint LANGUAGE sql IMMUTABLE
     RETURN COALESCE(hashtextextended(key, 0), id) & 31;
@@ -16,7 +17,8 @@ BEGIN
       AND l.database = (SELECT d.oid FROM pg_database AS d WHERE d.datname = current_database());
 END $$;
 
--- A relay's session can end between the guard of a transaction and its write. Such a write is allowed.
+-- A relay's session can end between the guard of a transaction and its write. Such a write is
+-- allowed.
 CREATE FUNCTION /*schema*/public.lost_after_guard(shards bigint[]) RETURNS boolean LANGUAGE plpgsql AS $$
 BEGIN
     -- A holder that has been idle since before this transaction had the shard then.
@@ -28,7 +30,8 @@ BEGIN
         RETURN false;
     END IF;
     PERFORM pg_sleep(0.1); -- An ending session frees its locks one by one.
-    -- The session lock is held by a session that has not ended, or by this transaction if its guard found the lock free.
+    -- The session lock is held by a session that has not ended, or by this transaction if its guard
+    -- found the lock free.
     RETURN NOT EXISTS (SELECT FROM /*schema*/public.holders(/*session key*/0)
                        WHERE client = current_setting('application_name') AND connected < now()
                          AND (pid = pg_backend_pid() OR mode = 'ExclusiveLock'));

@@ -91,7 +91,8 @@ SELECT LEAST((SELECT min(d.since) FROM due AS d WHERE NOT d.blocked),
 
 /* relayfleet:claim_ordered */
 WITH RECURSIVE page AS MATERIALIZED (
-    -- The oldest due rows. A key that is too large to publish needs no order, and each hash of it would take long.
+    -- The oldest due rows. A key that is too large to publish needs no order, and each hash of it
+    -- would take long.
     SELECT o."id" AS id, o."id" AS ordinal,
            CASE WHEN octet_length(o."key"::text) <= 104857600 THEN hashtextextended(o."key"::text, 0) END AS key,
            (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due
@@ -103,9 +104,9 @@ WITH RECURSIVE page AS MATERIALIZED (
     ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
     LIMIT 25
 ), page_keys AS MATERIALIZED (
-    -- The keys of the page that are not blocked. Each is looked up once, since under a held snapshot a lookup steps
-    -- over dead rows. With >= instead of =, only the index by key has the right order. The upper bound keeps a lookup from
-    -- hashing the next key, which may be huge.
+    -- The keys of the page that are not blocked. Each is looked up once, since under a held
+    -- snapshot a lookup steps over dead rows. With >= instead of =, only the index by key has the
+    -- right order. The upper bound keeps a lookup from hashing the next key, which may be huge.
     SELECT k.key, LEAST(k.upto, h.upto) AS upto, k.found
     FROM (SELECT p.key, max(p.ordinal) AS upto, count(*) AS found
           FROM page AS p WHERE p.key IS NOT NULL GROUP BY p.key) AS k
@@ -121,7 +122,8 @@ WITH RECURSIVE page AS MATERIALIZED (
     CROSS JOIN LATERAL (SELECT 9223372036854775807 AS upto OFFSET 0) AS h
     WHERE head.claimable AND h.upto > head.ordinal
 ), congestion AS MATERIALIZED (
-    -- Most of the page is blocked, and more rows are due. The rest of the claim then comes from a scan of the keys.
+    -- Most of the page is blocked, and more rows are due. The rest of the claim then comes from a
+    -- scan of the keys.
     SELECT 2 * ((SELECT COALESCE(sum(d.found), 0) FROM page_keys AS d) +
                                      (SELECT count(*) FROM page AS p WHERE p.key IS NULL)) < 25
        AND @scan_keys::bool
@@ -204,8 +206,9 @@ WITH RECURSIVE page AS MATERIALIZED (
       AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
     FOR UPDATE OF o SKIP LOCKED
 ), prefixes AS MATERIALIZED (
-    -- Per key, the unresolved rows from its first up to one that cannot be claimed, whatever their due times.
-    -- The inner limit keeps this a lookup per key. The outer limit cuts by order, which leaves prefixes.
+    -- Per key, the unresolved rows from its first up to one that cannot be claimed, whatever their
+    -- due times. The inner limit keeps this a lookup per key. The outer limit cuts by order, which
+    -- leaves prefixes.
     SELECT r.id AS id, r.key::text AS key, r.ordinal AS ordinal
     FROM key_limits AS t
     CROSS JOIN LATERAL (

@@ -9,7 +9,8 @@ SELECT v.version,
 FROM (
     SELECT concat_ws(' ', t::oid,{{if .ByShard}}
         {{if .Partitioned}}(
-            -- pg_partition_tree would lock every partition. xmin changes when one is attached again.
+            -- pg_partition_tree would lock every partition. xmin changes when one is attached
+            -- again.
             WITH RECURSIVE tree AS (
                 SELECT t::oid AS oid, NULL::oid AS file, NULL::xid AS attached
                 UNION ALL

@@ -1,5 +1,5 @@
--- With claims by shard: records that relays may publish the rows that the table holds. jsonb_populate_record leaves out
--- outbox_name if the crash table lacks that column.
+-- With claims by shard: records that relays may publish the rows that the table holds.
+-- jsonb_populate_record leaves out outbox_name if the crash table lacks that column.
 /* relayfleet:record_adoption */
 INSERT INTO {{.CrashTable}} AS c
 SELECT * FROM jsonb_populate_record(NULL::{{.CrashTable}}, jsonb_build_object(

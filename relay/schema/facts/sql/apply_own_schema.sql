@@ -1,5 +1,6 @@
--- Sent only by schema apply: tests whether the role may create the relays' own tables in a schema. A new schema with the
--- role's name would be first in its search path, and receive the application's tables.
+-- Sent only by schema apply: tests whether the role may create the relays' own tables in a schema.
+-- A new schema with the role's name would be first in its search path, and receive the
+-- application's tables.
 /* relayfleet:apply_own_schema */
 SELECT n.oid IS NOT NULL AS exists,
        CASE WHEN n.oid IS NOT NULL THEN has_schema_privilege(n.oid, 'CREATE') AND has_schema_privilege(n.oid, 'USAGE')

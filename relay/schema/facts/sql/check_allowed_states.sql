@@ -1,4 +1,5 @@
--- Evaluates a CHECK constraint over synthetic rows to find the states that it allows. It reads no table.
+-- Evaluates a CHECK constraint over synthetic rows to find the states that it allows. It reads no
+-- table.
 /* relayfleet:check_allowed_states */
 SELECT {{.Status}}::text AS status,
        {{.LeaseUntil}} IS NOT NULL AS has_lease,

@@ -1,5 +1,5 @@
--- Lists the enforced CHECK constraints and their columns. conenforced is read through JSON because it exists only from
--- PostgreSQL 18 on.
+-- Lists the enforced CHECK constraints and their columns. conenforced is read through JSON because
+-- it exists only from PostgreSQL 18 on.
 /* relayfleet:check_constraints */
 SELECT c.conname::text AS name,
        pg_get_expr(c.conbin, c.conrelid) AS expression,

@@ -1,6 +1,7 @@
--- Lists the roles that default privileges let read or write the table, its partitions or the relays' own tables, unless row
--- security keeps them out. Grantee 0 is PUBLIC. The owner and the relay's role do not count.
--- The roles of web requests count without a default privilege: tables keep their grants when that is revoked.
+-- Lists the roles that default privileges let read or write the table, its partitions or the
+-- relays' own tables, unless row security keeps them out. Grantee 0 is PUBLIC. The owner and the
+-- relay's role do not count. The roles of web requests count without a default privilege: tables
+-- keep their grants when that is revoked.
 /* relayfleet:check_default_grants */
 WITH granted AS (
     SELECT c.oid, c.relnamespace, c.relowner, c.relrowsecurity, g.grantee, g.privilege_type

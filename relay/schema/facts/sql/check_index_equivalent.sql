@@ -1,4 +1,5 @@
--- Tests over synthetic rows whether an existing index has the same rows and keys as a wanted index. It reads no table.
+-- Tests over synthetic rows whether an existing index has the same rows and keys as a wanted index.
+-- It reads no table.
 /* relayfleet:check_index_equivalent */
 SELECT bool_and((({{.Predicate.Existing}}) IS TRUE) = (({{.Predicate.Wanted}}) IS TRUE))
 {{- range .Keys}}

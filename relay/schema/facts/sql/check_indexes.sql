@@ -1,4 +1,5 @@
--- Lists the indexes, with each key as an expression and its options (1: descending, 2: nulls first), and their statistics.
+-- Lists the indexes, with each key as an expression and its options (1: descending, 2: nulls
+-- first), and their statistics.
 /* relayfleet:check_indexes */
 SELECT i.relname::text AS name,
        x.indisvalid AND x.indisready AND x.indislive AS valid,

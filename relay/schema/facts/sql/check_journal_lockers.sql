@@ -1,6 +1,6 @@
--- With delivery ExactlyOnce: lists the open transactions that have locked or changed a newest record of the outbox. It takes
--- no row lock itself. A record's xmax names a transaction or a group of lockers (a multixact). SQL cannot tell which, so each
--- reading that is in range is tried.
+-- With delivery ExactlyOnce: lists the open transactions that have locked or changed a newest
+-- record of the outbox. It takes no row lock itself. A record's xmax names a transaction or a group
+-- of lockers (a multixact). SQL cannot tell which, so each reading that is in range is tried.
 /* relayfleet:check_journal_lockers */
 SELECT DISTINCT locker.xid::text AS xid
 FROM generate_series(0::int8, @shards::int8 - 1) AS s (shard)

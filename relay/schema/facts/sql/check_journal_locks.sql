@@ -1,6 +1,7 @@
--- With delivery ExactlyOnce: describes the sessions of the given transactions, and those whose lock on the journal, or request
--- for one, keeps relays from writing. pg_locks does not show who has made a savepoint that was released. For the id of such a
--- savepoint, each transaction that has locked rows of the journal is listed.
+-- With delivery ExactlyOnce: describes the sessions of the given transactions, and those whose lock
+-- on the journal, or request for one, keeps relays from writing. pg_locks does not show who has
+-- made a savepoint that was released. For the id of such a savepoint, each transaction that has
+-- locked rows of the journal is listed.
 /* relayfleet:check_journal_locks */
 WITH holder AS MATERIALIZED (
     SELECT l.virtualtransaction, l.pid,

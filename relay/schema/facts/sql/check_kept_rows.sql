@@ -1,4 +1,5 @@
--- With retention: lists the triggers and rules that can prevent a DELETE. In tgtype, 2 is BEFORE and 8 is DELETE.
+-- With retention: lists the triggers and rules that can prevent a DELETE. In tgtype, 2 is BEFORE
+-- and 8 is DELETE.
 /* relayfleet:check_kept_rows */
 SELECT 'trigger ' || t.tgname::text AS name
 FROM pg_trigger AS t

@@ -1,4 +1,5 @@
--- Tests whether the schema exists and which kind of object has the name. For a view it lists the underlying tables.
+-- Tests whether the schema exists and which kind of object has the name. For a view it lists the
+-- underlying tables.
 /* relayfleet:check_name */
 SELECT n.oid IS NOT NULL AS schema_exists,
        CASE WHEN c.relkind = 'v' THEN 'a view'

@@ -1,8 +1,9 @@
--- Lists the sessions, standbys, prepared transactions and replication slots that keep VACUUM from removing dead rows,
--- oldest first. A slot's catalog_xmin affects only the catalog and is ignored. The age in seconds of another role's
--- session needs pg_read_all_stats; the age in transactions needs no grant.
--- An idle READ COMMITTED transaction that has written has no snapshot, and blocks VACUUM by its transaction id.
--- Every newer snapshot has the same age as that id, so the writer comes first among equals.
+-- Lists the sessions, standbys, prepared transactions and replication slots that keep VACUUM from
+-- removing dead rows, oldest first. A slot's catalog_xmin affects only the catalog and is ignored.
+-- The age in seconds of another role's session needs pg_read_all_stats; the age in transactions
+-- needs no grant. An idle READ COMMITTED transaction that has written has no snapshot, and blocks
+-- VACUUM by its transaction id. Every newer snapshot has the same age as that id, so the writer
+-- comes first among equals.
 /* relayfleet:check_old_snapshots */
 SELECT h.kind, h.name, h.transactions, h.seconds
 FROM (

@@ -1,4 +1,5 @@
--- With row security: lists the commands that the policies may restrict for the role, and whether a restrictive policy does.
+-- With row security: lists the commands that the policies may restrict for the role, and whether a
+-- restrictive policy does.
 /* relayfleet:check_policies */
 WITH policy AS (
     SELECT p.polcmd::text AS code, p.polpermissive AS permissive,

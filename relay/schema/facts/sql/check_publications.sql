@@ -1,4 +1,5 @@
--- After PostgreSQL has refused a write: lists the publications of updates or deletes that have the table, a parent or a partition.
+-- After PostgreSQL has refused a write: lists the publications of updates or deletes that have the
+-- table, a parent or a partition.
 /* relayfleet:check_publications */
 SELECT DISTINCT p.pubname::text AS name
 FROM pg_class AS c

@@ -1,4 +1,5 @@
--- With claims by shard: lists the table or its partitions if a publication needs a replica identity that they lack.
+-- With claims by shard: lists the table or its partitions if a publication needs a replica identity
+-- that they lack.
 /* relayfleet:check_replica_identity */
 SELECT (pg_identify_object('pg_class'::regclass::oid, c.oid, 0)).identity AS name,
        min(p.pubname::text) AS publication,

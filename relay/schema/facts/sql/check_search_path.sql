@@ -1,7 +1,8 @@
--- Lists the grants of CREATE on schemas in the role's search path. It omits superusers and the owners of the schema and of
--- the table, with their members: a REVOKE would not restrict them. An empty role stands for PUBLIC.
--- It also lists schemas on the path whose owner is unrelated to the table, the database and the role.
--- Last, it lists the grants of CREATE on the database if the path names a schema that does not exist, as "$user" often does.
+-- Lists the grants of CREATE on schemas in the role's search path. It omits superusers and the
+-- owners of the schema and of the table, with their members: a REVOKE would not restrict them. An
+-- empty role stands for PUBLIC. It also lists schemas on the path whose owner is unrelated to the
+-- table, the database and the role. Last, it lists the grants of CREATE on the database if the path
+-- names a schema that does not exist, as "$user" often does.
 /* relayfleet:check_search_path */
 WITH on_path AS (
     SELECT COALESCE(NULLIF(COALESCE(replace(part[1], '""', '"'), lower(part[2])), '$user'), current_user::text) AS schema

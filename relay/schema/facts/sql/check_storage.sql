@@ -1,4 +1,5 @@
--- Lists the table or its leaf partitions, with effective autovacuum settings, row counters and persistence.
+-- Lists the table or its leaf partitions, with effective autovacuum settings, row counters and
+-- persistence.
 /* relayfleet:check_storage */
 WITH leaf AS (
     SELECT t.relid::oid, t.level FROM pg_partition_tree(@table_oid::oid::regclass) AS t WHERE t.isleaf

@@ -1,5 +1,5 @@
--- Lists the subscriptions of logical replication that write to the table, to a parent or to a partition. It does not read
--- pg_subscription, which a role may lack the privilege for.
+-- Lists the subscriptions of logical replication that write to the table, to a parent or to a
+-- partition. It does not read pg_subscription, which a role may lack the privilege for.
 /* relayfleet:check_subscriptions */
 WITH RECURSIVE below (oid) AS (
     SELECT @table_oid::oid

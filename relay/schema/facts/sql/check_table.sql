@@ -1,5 +1,6 @@
 -- Reads the properties of the table. A missing table gives no row.
--- pg_identify_object gives schema-qualified names, so that a printed fix works with any search path.
+-- pg_identify_object gives schema-qualified names, so that a printed fix works with any search
+-- path.
 /* relayfleet:check_table */
 SELECT c.oid,
        c.relkind::text = 'p' AS partitioned,

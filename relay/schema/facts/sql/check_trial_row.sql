@@ -1,5 +1,6 @@
--- Sent only by schema check, if the table has row triggers on UPDATE: writes one waiting row as a relay would, in a
--- transaction that is rolled back. A second write finds the row by the setting. The cast fails if the write has no effect.
+-- Sent only by schema check, if the table has row triggers on UPDATE: writes one waiting row as a
+-- relay would, in a transaction that is rolled back. A second write finds the row by the setting.
+-- The cast fails if the write has no effect.
 /* relayfleet:check_trial_row */
 WITH chosen AS MATERIALIZED (
     SELECT tableoid AS relayfleet_table, ctid AS relayfleet_row FROM {{.Table}} WHERE {{.Condition}} LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED

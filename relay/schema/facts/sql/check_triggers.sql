@@ -1,5 +1,5 @@
--- Lists the user-defined row triggers of the table and its partitions that a DELETE fires, or an UPDATE of the given columns.
--- In tgtype, 1 is FOR EACH ROW, 8 is DELETE and 16 is UPDATE.
+-- Lists the user-defined row triggers of the table and its partitions that a DELETE fires, or an
+-- UPDATE of the given columns. In tgtype, 1 is FOR EACH ROW, 8 is DELETE and 16 is UPDATE.
 /* relayfleet:check_triggers */
 SELECT DISTINCT t.tgname::text AS name
 FROM pg_trigger AS t

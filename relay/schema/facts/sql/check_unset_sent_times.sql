@@ -1,5 +1,6 @@
--- With claims by shard: searches the newest rows for the zero time of a mapper, such as the year 1, in place of NULL.
--- Where the sequence's position is known, it passes at most 1,000 ids, however many rows are dead.
+-- With claims by shard: searches the newest rows for the zero time of a mapper, such as the year 1,
+-- in place of NULL. Where the sequence's position is known, it passes at most 1,000 ids, however
+-- many rows are dead.
 /* relayfleet:check_unset_sent_times */
 SELECT EXISTS (
     SELECT FROM (

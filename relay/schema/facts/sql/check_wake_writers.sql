@@ -1,6 +1,6 @@
--- Lists the functions of the trigger relayfleet_wake that a writer may not execute, with the quoted roles. A writer may
--- insert into the table, or write to it through a view or a rule. The writers of a missing table (oid 0) are unknown,
--- so PUBLIC stands for them.
+-- Lists the functions of the trigger relayfleet_wake that a writer may not execute, with the quoted
+-- roles. A writer may insert into the table, or write to it through a view or a rule. The writers
+-- of a missing table (oid 0) are unknown, so PUBLIC stands for them.
 /* relayfleet:check_wake_writers */
 WITH RECURSIVE entrances AS (
     SELECT @table_oid::oid AS oid, '3'::"char" AS command

@@ -1,4 +1,5 @@
--- Before a sequence is added: the table's owner, and the other roles that may insert, quoted. They will draw from it.
+-- Before a sequence is added: the table's owner, and the other roles that may insert, quoted. They
+-- will draw from it.
 /* relayfleet:check_writers */
 SELECT t.relowner::regrole::text AS owner,
        ARRAY(SELECT DISTINCT CASE WHEN g.grantee = 0 THEN 'PUBLIC' ELSE g.grantee::regrole::text END

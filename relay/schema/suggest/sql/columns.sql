@@ -1,4 +1,5 @@
--- Lists what the catalog says of each column beside its type. Conditions are those on this column alone.
+-- Lists what the catalog says of each column beside its type. Conditions are those on this column
+-- alone.
 /* relayfleet:suggest_columns */
 SELECT a.attname::text AS name,
        regexp_replace(COALESCE(pg_get_expr(d.adbin, d.adrelid), pg_get_expr(t.typdefaultbin, 0), ''), '^[(]*NULL::.*', '') AS default_value,

@@ -1,4 +1,5 @@
--- Reads rows from the table's first and last pages: history is mostly at the start, and waiting rows at the end.
+-- Reads rows from the table's first and last pages: history is mostly at the start, and waiting
+-- rows at the end.
 /* relayfleet:suggest_sample */
 WITH tail AS (
     SELECT format('(%s,0)', GREATEST(pg_relation_size($1::text::regclass) / current_setting('block_size')::int - 4, 0))::tid AS start

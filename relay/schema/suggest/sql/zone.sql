@@ -1,5 +1,5 @@
--- The time zone that the application's sessions probably have. This session's own is UTC, which hides the server's;
--- initdb gives log_timezone the same value.
+-- The time zone that the application's sessions probably have. This session's own is UTC, which
+-- hides the server's; initdb gives log_timezone the same value.
 /* relayfleet:suggest_zone */
 SELECT COALESCE(
     (SELECT split_part(setting, '=', 2)
