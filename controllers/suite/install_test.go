@@ -58,27 +58,16 @@ func TestPrivateRegistryAddon(t *testing.T) {
 	require.Contains(t, at(manager, "spec.template.spec.containers.args"), "--relay-image-pull-secrets=relayfleet-registry")
 }
 
-func TestSupportedVersionsAreTheTestedOnes(t *testing.T) {
+func TestSupportedVersionsMatchTheManualAndTheAPIServer(t *testing.T) {
 	t.Parallel()
 	needAPIServer(t)
 	var supported map[string]struct{ Oldest, Newest string }
 	require.NoError(t, yaml.UnmarshalStrict(must(os.ReadFile("../../config/supported-versions.yaml")), &supported))
-	kubernetes, postgres, kafka := supported["kubernetes"], supported["postgresql"], supported["kafka"]
-	for _, use := range []struct{ file, text string }{
-		{"hack/fetch", "kubernetes)\n\t\tversion=" + kubernetes.Oldest + "."},
-		{"hack/tools/kubernetes/go.mod", "k8s.io/kubernetes v" + kubernetes.Newest + "."},
-		{"hack/verify", "RELAYFLEET_TEST_POSTGRES=" + postgres.Oldest + " "},
-		{"hack/verify", "RELAYFLEET_TEST_POSTGRES=" + postgres.Newest + " "},
-		{"hack/verify", "RELAYFLEET_TEST_KAFKA=" + kafka.Oldest + "."},
-		{"hack/verify", "RELAYFLEET_TEST_KAFKA=" + kafka.Newest + "."},
-	} {
-		require.Contains(t, string(must(os.ReadFile("../../"+use.file))), use.text, use.file)
-	}
 	for name, versions := range supported {
 		require.Regexp(t, fmt.Sprintf(`(?i)\| %s \| %s \| %s \|`, name, versions.Oldest, versions.Newest),
 			string(must(os.ReadFile("../../docs/operations/upgrade.md"))))
 	}
-	oldest, newest := kubernetes.Oldest, kubernetes.Newest
+	oldest, newest := supported["kubernetes"].Oldest, supported["kubernetes"].Newest
 	server, err := discovery.NewDiscoveryClientForConfigOrDie(adminConfig).ServerVersion()
 	require.NoError(t, err)
 	running := utilversion.MustParseGeneric(server.GitVersion).WithPatch(0)

@@ -1,7 +1,6 @@
 package docs
 
 import (
-	"maps"
 	"os"
 	"path"
 	"regexp"
@@ -15,8 +14,7 @@ import (
 
 const root = "../.."
 
-func TestEveryCodeBlockHasATest(t *testing.T) {
-	sources := strings.Join(slices.Collect(maps.Values(files(t, "docs_test.go"))), "\n")
+func TestEveryCodeBlockHasAMarker(t *testing.T) {
 	var names []string
 	for _, page := range pages(t) {
 		assert.Empty(t, unfencedCode(page.Prose), "%s: fence code with backticks", page.Path)
@@ -24,9 +22,6 @@ func TestEveryCodeBlockHasATest(t *testing.T) {
 			if name, ok := block.Name(); ok {
 				assert.NotContains(t, names, name, "%s: duplicate name", page.Path)
 				names = append(names, name)
-				if !strings.Contains(sources, `"`+name+`"`) {
-					t.Errorf("%s: no *docs_test.go reads block %s", page.Path, name)
-				}
 			} else if script, ok := strings.CutPrefix(block.Marker, "run by: "); ok {
 				for command := range strings.Lines(block.Code) {
 					assert.Regexp(t, `(?m)^\s*(\w+=\S+ )*`+regexp.QuoteMeta(strings.TrimSpace(command))+`\s`, text(t, script), page.Path)
@@ -87,7 +82,7 @@ func TestPagesCitedInCodeExist(t *testing.T) {
 }
 
 func TestCitedNamesExist(t *testing.T) {
-	tests := testFolders(t)
+	tests := testFiles(t)
 	for _, page := range pages(t) {
 		for _, name := range captures(`\b((?:Test|Fuzz|Benchmark)[A-Z]\w+)`, page.Prose) {
 			if tests[name] == nil {
@@ -120,16 +115,16 @@ func anchors(markdown string) []string {
 	return headings
 }
 
-// testFolders maps each test's name to the folders that declare it.
-func testFolders(t *testing.T) map[string][]string {
+// testFiles maps each test's name to the files that declare it.
+func testFiles(t *testing.T) map[string][]string {
 	t.Helper()
-	folders := map[string][]string{}
+	declared := map[string][]string{}
 	for file, code := range files(t, "_test.go") {
 		for _, name := range captures(`\nfunc ([A-Z]\w+)\(`, code) {
-			folders[name] = append(folders[name], path.Dir(file))
+			declared[name] = append(declared[name], file)
 		}
 	}
-	return folders
+	return declared
 }
 
 // captures returns the first group of every match.

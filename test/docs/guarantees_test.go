@@ -2,6 +2,7 @@ package docs
 
 import (
 	"fmt"
+	"go/build"
 	"os"
 	"path"
 	"slices"
@@ -12,9 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Each test must be in the folder that its row names.
+// Each test must be in the folder that its row names, and each promise needs one test without the
+// build tag verify.
 func TestEveryPromiseNamesItsTests(t *testing.T) {
-	tests, page := testFolders(t), text(t, "docs/contributing/invariants.md")
+	tests, page := testFiles(t), text(t, "docs/contributing/invariants.md")
 	var numbers []string
 	for i := range 15 {
 		numbers = append(numbers, fmt.Sprint("I", i+1))
@@ -31,11 +33,16 @@ func TestEveryPromiseNamesItsTests(t *testing.T) {
 		require.NoError(t, err, row)
 		require.True(t, info.IsDir(), row)
 		for _, name := range captures("`(Test\\w+)`", cells[2]) {
-			assert.Contains(t, tests[name], folder, "folder of %s", name)
-			shown = append(shown, number)
+			i := slices.IndexFunc(tests[name], func(file string) bool { return path.Dir(file) == folder })
+			require.GreaterOrEqual(t, i, 0, "%s is not in %s", name, folder)
+			isInMakeTest, err := build.Default.MatchFile(path.Join(root, folder), path.Base(tests[name][i]))
+			require.NoError(t, err)
+			if isInMakeTest {
+				shown = append(shown, number)
+			}
 		}
 	}
 	for _, number := range numbers {
-		assert.True(t, slices.Contains(shown, number), "promise %s names no test", number)
+		assert.True(t, slices.Contains(shown, number), "promise %s names no test that `make test` runs", number)
 	}
 }

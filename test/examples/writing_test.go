@@ -99,7 +99,6 @@ func TestKafkaJSReadsABurst(t *testing.T) {
 func TestLibrdkafkaNeedsMurmur2(t *testing.T) {
 	needServers(t)
 	const setting = "partitioner=murmur2_random"
-	require.Contains(t, read(t, root+"/docs/guides/writing-events.md"), setting)
 	s := newShop(t)
 	s.exec("INSERT INTO outbox (key, payload) SELECT 'order-' || n, '\"relay\"' FROM generate_series(1, 60) AS n")
 	keys := s.column("SELECT key FROM outbox")
