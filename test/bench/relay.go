@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -65,7 +67,10 @@ type relayProcess struct {
 
 // newRelayProcess builds the program that relay pods run, and returns a relay that claims rows.
 func newRelayProcess(ctx context.Context, dir string, buildFlags ...string) (*relayProcess, error) {
-	binary, err := relays.Build(ctx, dir, append(buildFlags, relays.WithoutManager)...)
+	// relays.Build would leave out the symbols that perf needs.
+	binary := filepath.Join(dir, "relayfleet")
+	build := slices.Concat([]string{"go", "build", "-o", binary, relays.WithoutManager}, buildFlags, []string{"github.com/relayfleet/relayfleet"})
+	err := service.Run(ctx, nil, "", nil, build...)
 	return &relayProcess{binary: binary, title: rowsName, table: outboxTable}, err
 }
 

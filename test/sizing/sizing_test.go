@@ -84,13 +84,16 @@ func TestManyFleets(t *testing.T) {
 	require.InEpsilon(t, bytesPerEntry, bytes, 0.5)
 }
 
+// plainAllocator undoes the tuning of test servers, which would raise the memory of each backend.
+var plainAllocator = []string{"GLIBC_TUNABLES="}
+
 func newSite(t *testing.T, fleets int) *site {
 	t.Helper()
 	dir := t.TempDir()
 	binary, err := relays.Build(t.Context(), dir, relays.WithoutManager)
 	require.NoError(t, err)
 	s := &site{t: t, dir: dir, binary: binary, broker: kafka.StartForTest(t, kafka.Options{})}
-	s.server = pgserver.StartForTest(t, pgserver.Options{NotDurable: true, Settings: map[string]string{
+	s.server = pgserver.StartForTest(t, pgserver.Options{NotDurable: true, Environment: plainAllocator, Settings: map[string]string{
 		"max_connections":          strconv.Itoa(100 + fleets*(1+relaysPerFleet*connectionsPerRelay)),
 		"shared_preload_libraries": "pg_stat_statements", "pg_stat_statements.max": strconv.Itoa(200 * fleets),
 	}})

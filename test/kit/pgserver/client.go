@@ -16,11 +16,16 @@ func (s *Server) Connect(ctx context.Context, database string) (*pgx.Conn, error
 	return pgx.Connect(ctx, s.URL(database, superuser))
 }
 
-// Ping tells whether the server answers a query.
+// Ping tells whether the server accepts a new connection and answers a query.
 func (s *Server) Ping(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	return s.execute(ctx, "SELECT")
+	conn, err := s.Connect(ctx, superuser)
+	if err != nil {
+		return err
+	}
+	defer conn.Close(ctx)
+	return conn.Ping(ctx)
 }
 
 // CreateRole makes a role that can log in, with a random password that URL then knows. One that was
@@ -79,13 +84,33 @@ func (s *Server) DropDatabase(ctx context.Context, name string) error {
 
 // execute runs a statement as the superuser.
 func (s *Server) execute(ctx context.Context, statement string) error {
-	conn, err := s.Connect(ctx, superuser)
+	conn, err := s.takeConnection(ctx)
 	if err != nil {
 		return err
 	}
-	defer conn.Close(ctx)
+	defer s.keepConnection(ctx, conn)
 	_, err = conn.Exec(ctx, statement)
 	return err
+}
+
+// takeConnection returns the idle connection if it still works, and a new one otherwise. Nearly
+// every test creates a role and a database and drops the database, and three new connections would
+// cost half as much again as those statements.
+func (s *Server) takeConnection(ctx context.Context) (*pgx.Conn, error) {
+	if conn := s.idle.Swap(nil); conn != nil {
+		if conn.Ping(ctx) == nil {
+			return conn, nil
+		}
+		_ = conn.Close(ctx)
+	}
+	return s.Connect(ctx, superuser)
+}
+
+// keepConnection makes conn the idle connection, and closes the previous one. conn may be nil.
+func (s *Server) keepConnection(ctx context.Context, conn *pgx.Conn) {
+	if previous := s.idle.Swap(conn); previous != nil {
+		_ = previous.Close(ctx)
+	}
 }
 
 func quote(name string) string { return pgx.Identifier{name}.Sanitize() }

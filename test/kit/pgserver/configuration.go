@@ -49,6 +49,19 @@ func (o Options) listenAddresses() string {
 // exists since PostgreSQL 16.
 func (o Options) hasCheapLogins() bool { return o.NotDurable && o.DieWithCaller && o.Version >= 16 }
 
+// keepFreedMemory tells the C library not to give freed memory back to the kernel. A backend would
+// take the same pages again for its next statement, which costs a tenth of its time in the tests.
+const keepFreedMemory = "GLIBC_TUNABLES=glibc.malloc.top_pad=0x400000:glibc.malloc.mmap_threshold=0x1000000:glibc.malloc.trim_threshold=0x4000000"
+
+// serverEnvironment ends with the variables of the options, so that they win.
+func (o Options) serverEnvironment() []string {
+	variables := environment()
+	if o.NotDurable && o.DieWithCaller {
+		variables = append(variables, keepFreedMemory)
+	}
+	return append(variables, o.Environment...)
+}
+
 func (s *Server) settings() string {
 	o := s.state.Options
 	settings := map[string]string{

@@ -11,8 +11,11 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/test/kit/authority"
 	"github.com/relayfleet/relayfleet/test/kit/service"
@@ -33,6 +36,8 @@ type Server struct {
 	steps    service.Steps
 	// mu guards the passwords and the state file: parallel tests create roles on one server.
 	mu sync.Mutex
+	// idle is a connection of the superuser that waits for the next statement, or nil.
+	idle atomic.Pointer[pgx.Conn]
 }
 
 // state is saved to disk, so that a later command can find the server.
@@ -200,7 +205,7 @@ func (s *Server) run(ctx context.Context) (err error) {
 	}
 	command := service.Command{
 		Args: []string{filepath.Join(s.state.Binaries, "postgres"), "-D", s.dataDir()},
-		Dir:  s.dataDir(), Env: append(environment(), s.state.Options.Environment...), LogFile: s.LogFile(),
+		Dir:  s.dataDir(), Env: s.state.Options.serverEnvironment(), LogFile: s.LogFile(),
 		User: service.Unprivileged(),
 	}
 	if s.state.Options.DieWithCaller {
@@ -291,6 +296,7 @@ func (s *Server) Remove(ctx context.Context) error {
 }
 
 func (s *Server) end(ctx context.Context, signal syscall.Signal) error {
+	s.keepConnection(ctx, nil)
 	if !s.state.Process.Alive() {
 		return nil
 	}

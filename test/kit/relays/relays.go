@@ -27,10 +27,13 @@ import (
 // WithoutManager is a flag for Build that leaves Kubernetes out. Relay pods run such a binary.
 const WithoutManager = "-tags=nomanager"
 
-// Build builds the binary into dir and returns its path. It passes flags to go build.
+// Build builds the binary into dir, without symbols, and returns its path. It passes flags to the
+// go command.
 func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	binary := filepath.Join(dir, "relayfleet")
-	args := slices.Concat([]string{"build", "-o", binary}, flags, []string{"github.com/relayfleet/relayfleet"})
+	// Unlike go build, go run keeps the linked program in the build cache, so only the first suite
+	// links it. With -exec, go run copies the program instead of running it.
+	args := slices.Concat([]string{"run", "-exec", "cp"}, flags, []string{"github.com/relayfleet/relayfleet", binary})
 	output, err := exec.CommandContext(ctx, "go", args...).CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("build the binary: %w: %s", err, output)

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -19,6 +21,8 @@ var ErrNotFound = errors.New("no such service")
 const (
 	stateFile = "state.json"
 	ownerFile = "owner.json"
+
+	temporaryPrefix = "test-"
 )
 
 var nameRule = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$`)
@@ -37,15 +41,27 @@ func OpenInstance(kind, name string) (Instance, error) {
 	if !nameRule.MatchString(name) {
 		return Instance{}, fmt.Errorf("name %q: want up to 40 lower-case letters, digits and hyphens, not at an end", name)
 	}
-	cache, err := CacheDir()
+	named, temporary, err := runDirs()
 	if err != nil {
 		return Instance{}, err
 	}
-	return Instance{Dir: filepath.Join(cache, "run", kind, name), Kind: kind, Name: name}, nil
+	dir := named
+	if strings.HasPrefix(name, temporaryPrefix) {
+		dir = temporary
+	}
+	return Instance{Dir: filepath.Join(dir, kind, name), Kind: kind, Name: name}, nil
+}
+
+// runDirs returns the folder for services with a name of their own, and the one for services with a
+// TemporaryName. They differ only if RELAYFLEET_TEST_DATA is set, which hack/test points to memory.
+func runDirs() (named, temporary string, err error) {
+	cache, err := CacheDir()
+	named = filepath.Join(cache, "run")
+	return named, cmp.Or(os.Getenv("RELAYFLEET_TEST_DATA"), named), err
 }
 
 // TemporaryName is a name that no other instance has.
-func TemporaryName() string { return "test-" + strings.ToLower(rand.Text()[:12]) }
+func TemporaryName() string { return temporaryPrefix + strings.ToLower(rand.Text()[:12]) }
 
 // Lock makes the folder and keeps every other command from changing this service until unlock is
 // called.
@@ -146,13 +162,17 @@ func (i Instance) write(name string, value any) error {
 
 // Abandoned lists the services of a kind whose owning process has ended without removing them.
 func Abandoned(kind string) ([]Instance, error) {
-	cache, err := CacheDir()
+	named, temporary, err := runDirs()
 	if err != nil {
 		return nil, err
 	}
-	owners, err := filepath.Glob(filepath.Join(cache, "run", kind, "*", ownerFile))
-	if err != nil {
-		return nil, err
+	var owners []string
+	for _, dir := range slices.Compact([]string{named, temporary}) {
+		files, err := filepath.Glob(filepath.Join(dir, kind, "*", ownerFile))
+		if err != nil {
+			return nil, err
+		}
+		owners = append(owners, files...)
 	}
 	var found []Instance
 	for _, file := range owners {
