@@ -1,4 +1,4 @@
-# Runs the areas of hack/verify that guard the invariants and take too long for each push.
+# Runs the areas of hack/verify that guard the invariants or complete the suites, and take too long for each push.
 name: nightly
 
 on:
@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        area: [mutations, round_trips]
+        area: [mutations, round_trips, full_size, suites_in_full]
     permissions:
       contents: read
     uses: ./.github/workflows/make.yaml

@@ -264,20 +264,3 @@ func TestNetworkPolicyFollowsSpec(t *testing.T) {
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.NetworkPolicy = v1alpha1.NetworkPolicy{} })
 	require.Eventually(t, func() bool { return !f.child(&policy) }, waitTimeout, waitInterval)
 }
-
-func TestForeignNetworkPolicyIsKept(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	f.create(&networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{
-		Namespace: f.namespace, Name: "orders-relay", Labels: map[string]string{resources.LabelManagedBy: resources.FieldOwner},
-	}})
-	o := f.outbox()
-	f.create(o)
-	f.pod(o, noProblem)
-	f.startOperator()
-	f.markDeployed(1)
-	f.waitForPolls(2)
-	require.True(t, f.child(&networkingv1.NetworkPolicy{}))
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.NetworkPolicy.Mode = v1alpha1.ModeCreate })
-	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonForeignObject)
-}

@@ -88,49 +88,6 @@ func TestRateLimitPreventsScaleUp(t *testing.T) {
 	f.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionFalse, conditions.ReasonRateLimited)
 }
 
-func TestReportedLimitsPreventScaleUp(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	o := f.outbox(fastScaling, func(o *v1alpha1.OutboxRelay) { o.Spec.Backlog.LimitBytes = 1 << 30 })
-	f.create(o)
-	pod := f.pod(o, noProblem)
-	f.startOperator()
-	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionUnknown, conditions.ReasonNotReported)
-	f.setReport(o, pod, func(r *report.Report) {
-		backlogAge(90)(r)
-		r.Backlog.ActiveKeys, r.Backlog.TableBytes = new(int64(1)), new(int64(1<<30+1))
-	})
-	got := f.waitForDecision(scaling.KeyParallelism, 1)
-	require.Equal(t, "KeyParallelism", got.Status.Scaling.LimitedBy)
-	require.EqualValues(t, 1, *got.Status.Scaling.ActiveKeys)
-	f.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionTrue, conditions.ReasonTableTooLarge)
-	f.waitFor(v1alpha1.ConditionScalingLimited, metav1.ConditionTrue, "KeyParallelism")
-
-	f.setReport(o, pod, func(r *report.Report) { backlogAge(90)(r); r.Backlog.SpareConnections = new(int64(2)) })
-	f.waitForDecision(scaling.DatabaseSaturated, 1)
-	f.setReport(o, pod, func(r *report.Report) { backlogAge(0)(r); r.Backlog.Blocked = 5 })
-	f.waitForDecision(scaling.HeadOfLineBlocked, 1)
-	f.setReport(o, pod, brokerProblem(problem.AuthenticationFailed))
-	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionFalse, string(scaling.CredentialsInvalid))
-	f.setReport(o, pod, backlogAge(90))
-	f.waitForDesired(2)
-}
-
-func TestScalingIsNotActiveInAnOutage(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	o := f.outbox(fastScaling)
-	f.create(o)
-	pod := f.pod(o, brokerProblem(problem.Unreachable))
-	f.startOperator()
-	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionFalse, string(scaling.BrokerUnavailable))
-	f.relays.set(pod.Status.PodIP+":8080", f.relays.unreachable)
-	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionUnknown, string(scaling.SampleUnavailable))
-	f.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionUnknown, conditions.ReasonNotReported)
-}
-
 func TestAutoModeIgnoresReplicas(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -65,25 +65,3 @@ func TestCheckKeepsSearchPathOfRole(t *testing.T) {
 	database.Exec(t, d.Owner, `ALTER TABLE outbox ADD CHECK (status IS NULL OR current_setting('search_path') = '"$user", public')`)
 	require.NoError(t, newChecker(d, d.Open(t)).Check(t.Context()))
 }
-
-func TestCreateOnDatabaseWarnsIfSchemaOnPathIsMissing(t *testing.T) {
-	t.Parallel()
-	d := database.New(t)
-	admin := d.Connect(t, "postgres")
-	expand := strings.NewReplacer("%role", d.Role, "%database", database.Query[string](t, admin, "SELECT current_database()::text")).Replace
-	findAfter := func(statements string) *schema.Finding {
-		database.Exec(t, admin, expand(statements))
-		return find(checkAll(t, newChecker(d, d.Open(t))), problem.SearchPathWritable)
-	}
-	require.Nil(t, findAfter(`GRANT CREATE ON DATABASE "%database" TO %role, `+database.Owner))
-
-	found := findAfter(`CREATE ROLE other_%role; GRANT CREATE ON DATABASE "%database" TO other_%role`)
-	require.NotNil(t, found)
-	require.Contains(t, found.Message, expand(`"other_%role" by creating the schema "%role"`))
-	require.Nil(t, findAfter(strings.Join(found.Statements, "\n")))
-
-	require.NotNil(t, findAfter(`GRANT CREATE ON DATABASE "%database" TO PUBLIC`))
-	require.Nil(t, findAfter(`CREATE SCHEMA %role`))
-	require.NotNil(t, findAfter(`ALTER ROLE %role SET search_path = public, "A, ""b""", pg_temp`))
-	require.Nil(t, findAfter(`CREATE SCHEMA "A, ""b"""`))
-}

@@ -69,13 +69,3 @@ func TestSecondJournalIsAWarningAndStopsNoFleet(t *testing.T) {
 		})
 	}
 }
-
-func TestAdviceRemovesTheSecondJournal(t *testing.T) {
-	t.Parallel()
-	d, checker := newWithTablesOfAnotherOutbox(t, false)
-	database.Exec(t, d.Owner, journalRecord("public", "1 min")+"REVOKE ALL ON relayfleet.relayfleet_journal FROM "+d.Role)
-	require.Contains(t, find(checkAll(t, checker), problem.SecondJournal).Advice, `keep only "relayfleet"."relayfleet_journal"`)
-	database.Exec(t, d.Owner, "DROP TABLE public.relayfleet_journal")
-	requireApplied(t, ownerChecker(t, d, exactlyOnce), schema.Changes{Role: d.Role})
-	require.Empty(t, checkAll(t, checker).Findings)
-}

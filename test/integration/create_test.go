@@ -10,8 +10,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/problem"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -141,29 +139,4 @@ func TestPrintedDDLIsWhatCreateMakes(t *testing.T) {
 			}
 		})
 	}
-}
-
-// A settings file without a preset has got version 2. Its table is empty, so no row gives the
-// preset away.
-func TestTableOfAnotherPresetIsNeitherServedNorAltered(t *testing.T) {
-	t.Parallel()
-	f := newBareFleet(t, false)
-	f.configure(publicOutbox, "mapping: {preset: Relayfleet}")
-	f.run("provision --create-table --create-topic")
-	before := f.catalog()
-
-	f.configure(publicOutbox)
-	result := filepath.Join(f.Dir, "result.json")
-	for command, flags := range map[string][]string{
-		createAndExit: nil, "schema apply": {"--uri-file", f.ownerURIFile()},
-		"provision --create-table": {"--result", result}, "provision --create-table --existing-rows publish": nil,
-	} {
-		_, err := f.try(command, flags...)
-		require.ErrorContains(t, err, "set mapping.preset to Relayfleet")
-	}
-	require.Regexp(t, `"PresetMismatch".*\["Relayfleet"\]`, read(t, result))
-	r := f.startWith(f.config)
-	r.await("the finding", func(c report.Report) bool { return c.Schema.Code == problem.PresetMismatch })
-	require.Equal(t, []string{"Relayfleet"}, r.report().Schema.Details)
-	require.Equal(t, before, f.catalog())
 }

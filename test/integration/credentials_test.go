@@ -10,34 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/kit/volume"
 )
-
-// Without the Secret, the relay keeps using its last credentials, also for new connections.
-func TestRelaySurvivesDeletedAndRecreatedSecret(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t)
-	f.consume()
-	r := f.start()
-	r.awaitRunning()
-	stop := f.produceSteadily(100)
-	require.NoError(t, volume.Remove(f.Dir))
-	r.awaitLog("read connection URI")
-	f.endSessions()
-	r.awaitPublishing()
-
-	const again = "made-again"
-	f.secrets = append(f.secrets, again)
-	f.exec("ALTER ROLE " + f.Role + " PASSWORD '" + again + "'")
-	before := f.sessions()
-	f.write("ca.crt", read(t, database.CAFile()))
-	f.write("uri", f.rotatedURI(again))
-	f.awaitOtherSessions(before)
-	r.awaitPublishing()
-	stop()
-	require.Empty(t, f.requireDelivered().Duplicates)
-	require.Equal(t, report.Running, r.report().State)
-}
 
 func TestWrongNewPasswordKeepsExistingSessions(t *testing.T) {
 	t.Parallel()

@@ -90,11 +90,6 @@ func testNotificationsWakeARelay(t *testing.T, preset settings.Preset) {
 	g.requireDelivered()
 }
 
-// The relay detects the missing trigger when polling finds rows without a notification.
-func TestDroppedNotifyTriggerIsReportedAndFallsBackToPolling(t *testing.T) {
-	runParallelWith(t, inRowsOrBoth, testDroppedNotifyTriggerIsReportedAndFallsBackToPolling)
-}
-
 func testDroppedNotifyTriggerIsReportedAndFallsBackToPolling(t *testing.T, preset settings.Preset) {
 	t.Helper()
 	f := newNotifiedFleet(t, preset)

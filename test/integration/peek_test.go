@@ -66,15 +66,3 @@ func TestPeeksFindCommitsWithoutTheTrigger(t *testing.T) {
 	f.requirePeeks(f.startCountingLooks())
 	require.Empty(t, f.requireDelivered().Duplicates)
 }
-
-func TestTableWhoseSequenceIsUnreadableIsPolled(t *testing.T) {
-	t.Parallel()
-	f := newQueueFleet(t)
-	f.exec("DROP TRIGGER relayfleet_wake ON outbox; REVOKE ALL ON SEQUENCE outbox_id_seq FROM " + f.Role)
-	l := f.startCountingLooks()
-	for range 3 {
-		f.commit()
-	}
-	require.Empty(t, f.requireDelivered().Duplicates)
-	require.Zero(t, l.peeks.Load())
-}

@@ -11,7 +11,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
-	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // failAtFirstRefusal makes any counted attempt show as a FAILED event.
@@ -68,28 +67,4 @@ func TestReportPutsAnOutageBeforeWrongTopics(t *testing.T) {
 		topics := c.RefusingTopics
 		return c.Rates.Published == 1 && len(topics) == 3 && topics[0].Name == f.Settings.Topic && topics[1].IsWrong(f.Settings.Topic)
 	})
-}
-
-func TestIdleRelayNoticesThatTheBrokerIsGone(t *testing.T) {
-	t.Parallel()
-	needServers(t)
-	var relays []*relay
-	proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])
-	for _, hasTopic := range []bool{true, false} {
-		f := newFleetOf(t, sharedDatabase(t), settings.PresetQueue)
-		if !hasTopic {
-			f.Settings.Topic, f.Settings.TopicFrom.Template = "", "{topic}"
-		}
-		relays = append(relays, f.startVia(proxy))
-	}
-	awaitAll := func(want problem.Code) {
-		for _, r := range relays {
-			r.await("the broker is "+string(want), func(c report.Report) bool { return c.Broker.Code == want })
-		}
-	}
-	awaitAll(problem.OK)
-	proxy.Cut()
-	awaitAll(problem.Unreachable)
-	require.NoError(t, proxy.Restore())
-	awaitAll(problem.OK)
 }

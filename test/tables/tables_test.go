@@ -86,7 +86,7 @@ func TestExistingTables(t *testing.T) {
 		"publisher required": testPublisherRequired, "abbreviated boolean": testAbbreviatedBoolean, "harmless columns": testHarmlessColumns,
 		"wider filter": testWiderFilter, "table variable": testTableVariable, "wake-up trigger": testWakeTrigger,
 	}
-	for _, s := range effort.EveryNth(4, shapes) {
+	for _, s := range effort.EveryNth(8, shapes) {
 		tests[s.file] = s.test
 	}
 	for name, test := range tests {

@@ -1,0 +1,32 @@
+//go:build verify
+
+package schema_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+)
+
+func TestTableIsMovedToShardsOnPurpose(t *testing.T) {
+	t.Parallel()
+	t.Run("by mapping no status", func(t *testing.T) {
+		d, use := newPreparedForShards(t)
+		omitting := use
+		omitting.OmitsStatus = true
+		requireApplied(t, ownerChecker(t, d, omitting), schema.Changes{Role: d.Role})
+		require.NoError(t, schema.New(d.Open(t), d.Table, d.Mapping, omitting).Check(t.Context()))
+		require.NoError(t, schema.New(d.Open(t), d.Table, d.Mapping, use).Check(t.Context()), "a table that is served stays so")
+	})
+	t.Run("by a choice about the rows", func(t *testing.T) {
+		d, use := newPreparedForShards(t)
+		requireApplied(t, ownerChecker(t, d, use), schema.Changes{Role: d.Role, ExistingRows: schema.PublishRows})
+		require.NoError(t, schema.New(d.Open(t), d.Table, d.Mapping, use).Check(t.Context()))
+
+		database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER next_attempt_at SET DEFAULT now()") // The table is moved back.
+		requireMismatch(t, d, use, "Relayfleet")
+	})
+}
