@@ -56,33 +56,35 @@ func checkTree(tree fs.FS) ([]string, error) {
 		if entry.IsDir() && (hidden || entry.Name() == "node_modules") {
 			return fs.SkipDir
 		}
-		check := checksByExtension[path.Ext(name)]
-		if entry.IsDir() || hidden || check == nil {
+		extension := path.Ext(name)
+		if entry.IsDir() || hidden || extension != ".go" && extension != ".sql" {
 			return nil
 		}
 		source, err := fs.ReadFile(tree, name)
 		if err != nil {
 			return err
 		}
-		found, err := check(name, source)
+		if extension == ".sql" {
+			findings = append(findings, checkSQL(name, source)...)
+			return nil
+		}
+		found, err := checkGo(name, source)
 		findings = append(findings, found...)
 		return err
 	})
 	return findings, err
 }
 
-var checksByExtension = map[string]func(name string, source []byte) ([]string, error){".go": checkGo, ".sql": checkSQL}
-
-func checkSQL(name string, source []byte) ([]string, error) {
+func checkSQL(name string, source []byte) []string {
 	// Test data is generated, or records what an earlier release has printed.
 	if hasAnyPrefix(name, foldersWithWideComments) || strings.Contains(name, "/testdata/") {
-		return nil, nil
+		return nil
 	}
 	var findings []string
 	for i, line := range strings.Split(string(source), "\n") {
 		findings = append(findings, checkWidth(name, i+1, line, "--")...)
 	}
-	return findings, nil
+	return findings
 }
 
 func checkGo(name string, source []byte) ([]string, error) {
