@@ -38,6 +38,7 @@ func program(t *testing.T) string {
 	if binary := os.Getenv(binaryVariable); binary != "" {
 		return binary
 	}
+	service.Need(t)
 	binary, err := relays.Build(t.Context(), t.TempDir(), relays.WithoutManager)
 	require.NoError(t, err)
 	return binary
