@@ -30,7 +30,9 @@ func TestHeadersPastALimitSaySo(t *testing.T) {
 
 func TestEscapesInHeadersTakeNoMemory(t *testing.T) {
 	text := []byte(`"` + strings.Repeat(`\n\u00e9\ud83c\udf89`, 1000) + `"`)
-	require.Zero(t, testing.AllocsPerRun(1, func() { require.True(t, isUnicode(text)) }))
+	// The count includes the runtime's own allocations. AllocsPerRun rounds its average down, so with
+	// many runs only an allocation of each call remains.
+	require.Zero(t, testing.AllocsPerRun(100, func() { require.True(t, isUnicode(text)) }))
 }
 
 func TestManySmallHeadersShortenABatch(t *testing.T) {
