@@ -23,6 +23,8 @@ import (
 const (
 	// A fleet that is not publishing is reported after patience, plus at most one probeEvery. That
 	// leaves the operator 20 s to show it in the status within the promised minute (guarantee I14).
+	// The wait between probes has no jitter: three short waits would not add up to patience, and the
+	// report would come a whole probe later.
 	probeEvery = 10 * time.Second
 	patience   = 30 * time.Second
 	// firstProbeAfter lets a starting relay take its shards.
@@ -57,7 +59,7 @@ func (a *Auditor) Observe(notice pipeline.Notice) { a.causes.observe(notice) }
 // Run probes until ctx ends, and sends pipeline.Audited whenever the verdict changes.
 func (a *Auditor) Run(ctx context.Context, probe event.Probe, notify pipeline.Observer) {
 	a.seenAt = time.Now()
-	for wait := firstProbeAfter; job.Sleep(ctx, wait) == nil; wait = probeEvery {
+	for wait := job.Jittered(firstProbeAfter); job.SleepExactly(ctx, wait) == nil; wait = probeEvery {
 		err := a.look(ctx, probe)
 		if ctx.Err() != nil {
 			return

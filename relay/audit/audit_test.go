@@ -21,6 +21,9 @@ import (
 
 const lease = 30 * time.Second
 
+// bubbleStart is the time at which the clock of package synctest starts.
+var bubbleStart = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+
 // table gives the result of the nth probe, and may send notices.
 type table func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error)
 
@@ -147,6 +150,19 @@ func TestStoppedPublishingIsReportedWithItsCause(t *testing.T) {
 				require.Equal(t, []report.Publishing{test.want}, verdicts(t, period, test.look), period)
 			}
 		})
+	}
+}
+
+// The operator needs the rest of the minute that guarantee I14 promises.
+func TestStuckRowIsReportedWithin40SecondsWheneverItAppears(t *testing.T) {
+	for appearsAfter := 5 * time.Second; appearsAfter < 2*time.Minute; appearsAfter += 700 * time.Millisecond {
+		all := verdicts(t, appearsAfter+40*time.Second, func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
+			if time.Since(bubbleStart) < appearsAfter {
+				return heads()
+			}
+			return heads(stuck)
+		})
+		require.Equal(t, []report.Publishing{ok, unknown}, all, "the row appears after %s", appearsAfter)
 	}
 }
 

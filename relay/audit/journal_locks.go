@@ -27,7 +27,7 @@ const (
 // until ctx ends.
 func (a *Auditor) WatchJournal(ctx context.Context, findLocks func(context.Context) (*schema.Finding, error)) {
 	var known *schema.Finding
-	for job.Sleep(ctx, probeEvery) == nil {
+	for job.SleepExactly(ctx, probeEvery) == nil {
 		var found *schema.Finding
 		var err error
 		if a.causes.mayBeLocked() {

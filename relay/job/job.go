@@ -35,11 +35,14 @@ func LogFailure(log *slog.Logger, task string, err error) {
 }
 
 // Sleep waits for Jittered(d) or until ctx ends.
-func Sleep(ctx context.Context, d time.Duration) error {
+func Sleep(ctx context.Context, d time.Duration) error { return SleepExactly(ctx, Jittered(d)) }
+
+// SleepExactly waits for d or until ctx ends. It is for jobs that must report within a fixed time.
+func SleepExactly(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()
 	}
-	timer := time.NewTimer(Jittered(d))
+	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
