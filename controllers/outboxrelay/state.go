@@ -63,8 +63,10 @@ func (s *relayState) restore(relay *v1alpha1.OutboxRelay, deployment *appsv1.Dep
 	s.restored = true
 	s.specGeneration = relay.Status.ObservedGeneration
 	s.restoreScaling(relay.Status.Scaling)
-	if deployment != nil && deployment.Spec.Replicas != nil {
-		s.desired = max(s.desired, *deployment.Spec.Replicas)
+	if deployment != nil {
+		s.desired = max(s.desired, valueOf(deployment.Spec.Replicas))
+		// The last change before the restart may have been one of the template.
+		s.templateGeneration = deployment.Generation
 	}
 	if sample := relay.Status.Backlog; sample != nil && sample.SampledAt != nil {
 		s.writtenAt = sample.SampledAt.Time

@@ -38,6 +38,31 @@ func TestARestartChangesNoStatus(t *testing.T) {
 	require.Equal(t, before.ResourceVersion, f.get().ResourceVersion)
 }
 
+// The Deployment's status still describes the previous template, with all relays up to date.
+func TestARestartDoesNotEndARollout(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
+	pod := f.pod(o, noProblem)
+	stop := f.startOperator()
+	isRolledOut := func(o *v1alpha1.OutboxRelay) bool { return f.conditionOf(o, v1alpha1.ConditionReconciling) == nil }
+	f.markDeployed(1)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.wait("the end of the first rollout", isRolledOut)
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
+	f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, conditions.ReasonRolloutInProgress)
+	stop()
+
+	// The changed condition shows that the restarted operator has written the status.
+	f.relays.set(pod.Status.PodIP+":8080", f.relays.unreachable)
+	f.startOperator()
+	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
+	require.False(t, isRolledOut(f.get()))
+	f.markDeployed(1)
+	f.wait("the end of the second rollout", isRolledOut)
+}
+
 // No relay answers the restarted operator.
 func TestARestartKeepsTheSize(t *testing.T) {
 	t.Parallel()
