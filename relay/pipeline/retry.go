@@ -46,6 +46,9 @@ func (p RetryPolicy) plan(table event.Capabilities, b event.Batch, outcomes []ev
 		case event.Unsent:
 			result.unsent = append(result.unsent, i)
 		case event.Unknown:
+			// The first case must stay first. If the broker had an outage, the event is not to blame,
+			// and it must not fail however many attempts it has (guarantee I3). Only an event that a
+			// healthy broker has ignored while it was sent alone is known to be the cause.
 			switch {
 			case !unackedByHealthyBroker:
 				result.unknown = append(result.unknown, i)
