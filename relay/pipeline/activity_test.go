@@ -47,15 +47,20 @@ func startWithSequence(t *testing.T, changes ...func(*Config)) (*sequenceStore, 
 	return s, stop
 }
 
+// Claim looks at the sequence and the open writers before it reads rows. In the other order, it
+// could miss a commit between the two steps and still call the table drained.
 func (s *sequenceStore) Claim(ctx context.Context, request event.ClaimRequest) (event.Batch, error) {
+	s.guard.Lock()
+	lastDrawn, openWriters := s.lastDrawn, s.openWriters
+	s.guard.Unlock()
 	b, err := s.fakeShardStore.Claim(ctx, request)
 	s.guard.Lock()
 	defer s.guard.Unlock()
 	s.claimed++
-	s.isDrained, b.LastDrawn = s.openWriters == 0, new(s.lastDrawn)
+	s.isDrained, b.LastDrawn = openWriters == 0, &lastDrawn
 	for _, e := range b.Events {
 		s.waits = append(s.waits, time.Since(s.committedAt[e.ID]))
-		b.SawLastDrawn = e.ID == strconv.FormatInt(s.lastDrawn, 10)
+		b.SawLastDrawn = e.ID == strconv.FormatInt(lastDrawn, 10)
 	}
 	return b, err
 }
@@ -96,9 +101,9 @@ func (s *sequenceStore) insert() (end func(leavesRow bool)) {
 	id := strconv.FormatInt(s.lastDrawn, 10)
 	return func(leavesRow bool) {
 		s.guard.Lock()
+		defer s.guard.Unlock()
 		s.openWriters--
 		s.committedAt[id] = time.Now()
-		s.guard.Unlock()
 		if leavesRow {
 			s.mu.Lock()
 			defer s.mu.Unlock()
