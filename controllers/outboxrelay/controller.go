@@ -213,6 +213,7 @@ func (r *reconciler) loadState(ctx context.Context, s *relayScope) error {
 	if !s.state.restored {
 		s.state.restore(s.relay, s.deployment)
 	}
+	s.state.follow(s.deployment)
 	if s.state.specGeneration != s.relay.Generation {
 		s.state.specGeneration, s.state.specChangedAt = s.relay.Generation, s.now
 		s.state.provisionFailure = nil

@@ -36,9 +36,10 @@ type relayState struct {
 	// insertedAtLastPublish is the table's count of inserts when the relays last reported published
 	// events.
 	insertedAtLastPublish *int64
-	// templateGeneration is the Deployment's generation when its template last
-	// changed: later ones only changed the size.
+	// templateGeneration is the last generation of the Deployment that may have changed its template.
+	// Later ones only changed the size. deploymentUID says which Deployment that is.
 	templateGeneration int64
+	deploymentUID      types.UID
 	// annotations are those last applied to the Deployment.
 	annotations map[string]string
 	lease       lease.Peaks
@@ -63,13 +64,19 @@ func (s *relayState) restore(relay *v1alpha1.OutboxRelay, deployment *appsv1.Dep
 	s.restored = true
 	s.specGeneration = relay.Status.ObservedGeneration
 	s.restoreScaling(relay.Status.Scaling)
-	if deployment != nil {
-		s.desired = max(s.desired, valueOf(deployment.Spec.Replicas))
-		// The last change before the restart may have been one of the template.
-		s.templateGeneration = deployment.Generation
+	if deployment != nil && deployment.Spec.Replicas != nil {
+		s.desired = max(s.desired, *deployment.Spec.Replicas)
 	}
 	if sample := relay.Status.Backlog; sample != nil && sample.SampledAt != nil {
 		s.writtenAt = sample.SampledAt.Time
+	}
+}
+
+// follow starts anew with a Deployment whose history is unknown, because the operator has restarted
+// or someone has replaced the Deployment. Its last change may have been one of the template.
+func (s *relayState) follow(deployment *appsv1.Deployment) {
+	if deployment != nil && deployment.UID != s.deploymentUID {
+		s.deploymentUID, s.templateGeneration = deployment.UID, deployment.Generation
 	}
 }
 
