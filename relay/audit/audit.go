@@ -21,10 +21,10 @@ import (
 )
 
 const (
-	// A fleet that is not publishing is reported after patience, plus at most one probeEvery. That
-	// leaves the operator 20 s to show it in the status within the promised minute (guarantee I14).
-	// The wait between probes has no jitter: three short waits would not add up to patience, and the
-	// report would come a whole probe later.
+	// A fleet that is not publishing is reported after patience, plus at most one probeEvery, plus the
+	// time that the probes take. With quick probes, that leaves the operator 20 s to show it in the
+	// status within the promised minute (guarantee I14). The wait between probes has no jitter: three
+	// short waits would not add up to patience, and the report would come a whole probe later.
 	probeEvery = 10 * time.Second
 	patience   = 30 * time.Second
 	// firstProbeAfter lets a starting relay take its shards.
