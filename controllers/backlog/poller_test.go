@@ -259,6 +259,7 @@ func TestLargeFleetIsPolledInSubsets(t *testing.T) {
 		previous := requests
 		mu.Unlock()
 		time.Sleep(interval)
+		synctest.Wait() // A poll can be due at this very instant.
 		require.Zero(t, countUnhealthy())
 		mu.Lock()
 		require.LessOrEqual(t, requests-previous, 2*subsetSize)
