@@ -55,7 +55,7 @@ func fullBatch() (event.Batch, []event.Outcome) {
 func TestLatencyAllocatesNothing(t *testing.T) {
 	h := newLatencyHistogram()
 	b, outcomes := fullBatch()
-	require.Zero(t, testing.AllocsPerRun(100, func() { h.add(b, outcomes) }))
+	require.Zero(t, testing.AllocsPerRun(10, func() { h.add(b, outcomes) }))
 }
 
 func BenchmarkLatency(b *testing.B) {

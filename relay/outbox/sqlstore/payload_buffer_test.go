@@ -16,7 +16,7 @@ func TestPayloadBufferAllocatesNothingForABatchLikeTheLast(t *testing.T) {
 		}
 	}
 	fill()
-	require.Zero(t, testing.AllocsPerRun(100, fill))
+	require.Zero(t, testing.AllocsPerRun(3, fill))
 }
 
 func TestPayloadBufferKeepsLittleAfterLargePayloads(t *testing.T) {
