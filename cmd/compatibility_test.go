@@ -27,7 +27,7 @@ import (
 // ever removed from these files.
 func TestPublicNamesAreKept(t *testing.T) {
 	current := publicNames(t)
-	for _, release := range []string{"first", "with-queue", "with-journal", "with-v1beta1"} {
+	for _, release := range []string{"first", "with-queue", "with-journal", "with-v1beta1", "with-spares"} {
 		t.Run(release, func(t *testing.T) {
 			pinned := strings.Split(strings.TrimSpace(fileText(t, "testdata/names-"+release+".txt")), "\n")
 			require.Empty(t, slices.DeleteFunc(pinned, func(name string) bool { return slices.Contains(current, name) }), "names that are gone")

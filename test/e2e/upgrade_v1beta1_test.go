@@ -12,21 +12,25 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/releases"
 )
 
-const v1beta1Image = "localhost/relayfleet:" + releases.WithV1beta1
+func TestUpgradeFromV1beta1Version(t *testing.T) { upgradeAndGoBack(t, releases.WithV1beta1, "beta") }
 
-// TestUpgradeFromV1beta1Version upgrades from the first release that serves v1beta1, and goes back.
-// Its fleets protect their destinations by default, and their tables get no DDL but that release's.
-func TestUpgradeFromV1beta1Version(t *testing.T) {
+func TestUpgradeFromVersionWithSpares(t *testing.T) { upgradeAndGoBack(t, releases.WithSpares, "spares") }
+
+// upgradeAndGoBack upgrades from a release that serves v1beta1, and goes back. Its fleets protect
+// their destinations by default, and their tables get no DDL but that release's.
+func upgradeAndGoBack(t *testing.T, commit, namespace string) {
+	t.Helper()
 	needCluster(t)
-	source := buildVersion(t, releases.WithV1beta1, v1beta1Image, "build -o bin/relayfleet-manager .; build -tags nomanager -o bin/relayfleet .")
-	u := installVersion(t, source, v1beta1Image, "beta")
+	previousImage := "localhost/relayfleet:" + commit
+	source := buildVersion(t, commit, previousImage, "build -o bin/relayfleet-manager .; build -tags nomanager -o bin/relayfleet .")
+	u := installVersion(t, source, previousImage, namespace)
 	u.apiVersion = "v1beta1"
-	halted, once := u.startHaltedFleet(source, "halted"), newShop(t, "beta_once", load.NewQueueTables)
+	halted, once := u.startHaltedFleet(source, "halted"), newShop(t, namespace+"_once", load.NewQueueTables)
 	once.checker.Ordered = true
 	once.exec(t, u.bash(fmt.Sprintf("'%s/bin/relayfleet' schema print --preset Queue --delivery ExactlyOnce --own-schema --role %s", source, once.relayRole()), ""))
 	u.finishers = append(u.finishers, u.startFleet("once", once, "delivery: ExactlyOnce"))
 	u.shops["halted"], u.shops["once"] = halted, once
-	u.awaitFleets(v1beta1Image)
+	u.awaitFleets(previousImage)
 	halted.awaitHalted(t, eventsPerKey)
 	u.finishers = append(u.finishers, watchStatuses(t, u.namespace, u.shops))
 
@@ -45,7 +49,7 @@ func TestUpgradeFromV1beta1Version(t *testing.T) {
 			u.bash("kubectl apply --server-side -f -", manifest)
 		}
 	})
-	u.expectOneRoll(v1beta1Image, "upgrade/back")
+	u.expectOneRoll(previousImage, "upgrade/back")
 	require.Equal(t, before, stored())
 	u.expectOneRoll(releasedImage(t), "upgrade/manifest")
 

@@ -15,7 +15,9 @@ import (
 
 // versionsWithJournal have written entries that later relays meet in a rollout, and meet theirs in
 // a rollback.
-var versionsWithJournal = map[string]string{"with journal": releases.WithJournal, "with v1beta1": releases.WithV1beta1}
+var versionsWithJournal = map[string]string{
+	"with journal": releases.WithJournal, "with v1beta1": releases.WithV1beta1, "with spares": releases.WithSpares,
+}
 
 func TestDowngradeFromAndUpgradeToThisVersionTakeOverOpenEntries(t *testing.T) {
 	t.Parallel()

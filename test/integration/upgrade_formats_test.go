@@ -28,7 +28,18 @@ kafka: {bootstrapServers: [%[3]q]}
 
 func TestUpgradeFromV1beta1VersionNeedsNoDDL(t *testing.T) {
 	t.Parallel()
-	previous := buildVersion(t, releases.WithV1beta1)
+	upgradeWithoutDDL(t, buildVersion(t, releases.WithV1beta1))
+}
+
+func TestUpgradeFromVersionWithSparesNeedsNoDDL(t *testing.T) {
+	t.Parallel()
+	upgradeWithoutDDL(t, buildVersion(t, releases.WithSpares))
+}
+
+// upgradeWithoutDDL lets this version and the previous program take turns on the tables that the
+// previous program has created.
+func upgradeWithoutDDL(t *testing.T, previous string) {
+	t.Helper()
 	f := &onceFleet{fleet: newProtectedFleet(t)}
 	f.replaceTablesWithThoseOf(previous)
 	settingsFor := func(topic string) string {

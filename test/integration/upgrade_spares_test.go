@@ -53,3 +53,31 @@ func TestUpgradeFromAVersionWithoutSparesAndBackUnderLoad(t *testing.T) {
 	stop()
 	f.requireOnceInOrder()
 }
+
+// Relays of both versions wait as spares, so one relay has all shards at each step of the rollout,
+// and a spare of either version takes over from a relay of the other.
+func TestUpgradeFromAVersionWithSparesAndBackUnderLoad(t *testing.T) {
+	t.Parallel()
+	previous := buildVersion(t, releases.WithSpares)
+	f := newQueueFleet(t).deliveringExactlyOnce()
+	f.useLongLease()
+	require.NoError(t, f.Tables.Watch(t.Context()))
+	f.consume()
+	f.Binary = previous
+	working := f.start()
+	f.awaitEvenShares(working)
+	stop := f.produceLightly()
+
+	for _, next := range []string{binary, previous} {
+		f.Binary = next
+		spare := f.startSpare()
+		f.awaitReceipts(30)
+		require.Zero(t, spare.report().Rates.Published)
+		working.stop()
+		working = spare
+		f.awaitEvenShares(working)
+		f.awaitReceipts(30)
+	}
+	stop()
+	f.requireOnceInOrder()
+}
