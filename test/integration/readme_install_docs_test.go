@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -36,6 +38,9 @@ func TestReadmeLeadsFromACloneToARecord(t *testing.T) {
 	const endOfStep = "end-of-step"
 	var session strings.Builder
 	for _, step := range steps {
+		if step.block == "laptop/stop" {
+			session.WriteString(guidesOnTheQuickstartsServers(t))
+		}
 		session.WriteString(guideBlock(t, step.block) + "echo " + endOfStep + "\n")
 	}
 	programs := t.TempDir()
@@ -68,4 +73,27 @@ func TestReadmeLeadsFromACloneToARecord(t *testing.T) {
 			require.Regexp(t, docs.Block{Code: guideBlock(t, step.output)}.OutputPattern(), outputs[i], step.output)
 		}
 	}
+}
+
+// guidesOnTheQuickstartsServers returns the commands that other pages give for the servers of the
+// quickstart, in an order in which a reader could run them.
+func guidesOnTheQuickstartsServers(t *testing.T) string {
+	t.Helper()
+	commands := func(page string) []string {
+		found := regexp.MustCompile("`(go run ./hack/[^`]+--name quickstart[^`]*)`").FindAllStringSubmatch(read(t, "../../docs/guides/"+page), -1)
+		require.NotEmpty(t, found, page)
+		var lines []string
+		for _, match := range found {
+			lines = append(lines, match[1]+"\n")
+		}
+		return lines
+	}
+	selftest := commands("selftest.md")
+	require.Len(t, selftest, 2, "the guide creates its topic, and deletes it")
+	grant := "psql -v ON_ERROR_STOP=1 \"$DATABASE_URL\" <<'SQL'\n" + guideBlock(t, "writing/grant") + "SQL\n"
+	return strings.Join(slices.Concat(
+		commands("writing-events.md"), []string{grant},
+		commands("tenants.md"),
+		[]string{selftest[0], guideBlock(t, "selftest/run"), selftest[1]},
+	), "")
 }
