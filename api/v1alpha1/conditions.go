@@ -56,7 +56,7 @@ const (
 	ConditionScalingActive = "ScalingActive"
 	// ConditionScalingLimited: a limit overrides the recommended size. Informational.
 	ConditionScalingLimited = "ScalingLimited"
-	// ConditionBacklogWithinTarget: the oldest eligible row is within the target age.
+	// ConditionBacklogWithinTarget: the backlog age is within its target.
 	// Unknown without a recent sample.
 	ConditionBacklogWithinTarget = "BacklogWithinTarget"
 	// ConditionBacklogOverLimit: the backlog or table exceeds spec.backlog. True is

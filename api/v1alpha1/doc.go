@@ -7,7 +7,8 @@
 // their defaults.
 //
 // Field comments become the text of kubectl explain and docs/reference/fields.md. A
-// closing "Default: ..." sentence fills that page's default column.
+// closing "Default: ..." sentence fills that page's default column. hack/versions joins the
+// lines of a paragraph, and keeps those of lists and indented examples.
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:ac:generate=true

@@ -117,7 +117,8 @@ type Summary struct {
 	// +optional
 	Ordering string `json:"ordering,omitempty"`
 
-	// lagSeconds is backlog.oldestEligibleAgeSeconds. Absent while the backlog is unknown.
+	// lagSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds. Absent while the
+	// backlog is unknown.
 	// +optional
 	LagSeconds *int64 `json:"lagSeconds,omitempty"`
 
@@ -142,7 +143,8 @@ type HistoryPoint struct {
 	// +required
 	Time metav1.Time `json:"time,omitzero"`
 
-	// ageSeconds is backlog.oldestEligibleAgeSeconds. Absent while the backlog is unknown.
+	// ageSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds. Absent while the
+	// backlog is unknown.
 	// +optional
 	AgeSeconds *int64 `json:"ageSeconds,omitempty"`
 
@@ -177,13 +179,13 @@ type TopicStatus struct {
 
 // BacklogStatus is one sample of the backlog.
 type BacklogStatus struct {
-	// oldestEligibleAgeSeconds is how long the oldest claimable row has been due. Scaling
-	// is based on it.
+	// oldestEligibleAgeSeconds is the backlog age: how long the oldest event that can be published
+	// has been due. Scaling is based on it.
 	// +optional
 	OldestEligibleAgeSeconds *int64 `json:"oldestEligibleAgeSeconds,omitempty"`
 
 	// oldestUnsentAgeSeconds is the age of the oldest row that is neither SENT nor FAILED,
-	// including delayed retries.
+	// including the blocked rows and delayed retries that the backlog age leaves out.
 	// +optional
 	OldestUnsentAgeSeconds *int64 `json:"oldestUnsentAgeSeconds,omitempty"`
 
@@ -410,7 +412,7 @@ type EffectiveScaling struct {
 	MinReplicas int32 `json:"minReplicas"`
 	// maxReplicas is the maximum number of relays.
 	MaxReplicas int32 `json:"maxReplicas"`
-	// targetBacklogAgeSeconds is the age above which the fleet grows.
+	// targetBacklogAgeSeconds is the backlog age above which the fleet grows.
 	TargetBacklogAgeSeconds int32 `json:"targetBacklogAgeSeconds"`
 	// catchUpSeconds is the target time to clear a backlog.
 	CatchUpSeconds int32 `json:"catchUpSeconds"`

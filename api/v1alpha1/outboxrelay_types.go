@@ -25,8 +25,8 @@ const (
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="State",type=string,JSONPath=`.status.summary.state`
 // +kubebuilder:printcolumn:name="Relays",type=integer,JSONPath=`.status.readyReplicas`,description="relays that are ready"
-// +kubebuilder:printcolumn:name="Lag",type=integer,JSONPath=`.status.summary.lagSeconds`,description="seconds that the oldest row has been due for"
-// +kubebuilder:printcolumn:name="Target",type=integer,JSONPath=`.status.scaling.effective.targetBacklogAgeSeconds`,description="the lag in seconds above which the fleet grows"
+// +kubebuilder:printcolumn:name="Lag",type=integer,JSONPath=`.status.summary.lagSeconds`,description="backlog age in seconds, without blocked rows"
+// +kubebuilder:printcolumn:name="Target",type=integer,JSONPath=`.status.scaling.effective.targetBacklogAgeSeconds`,description="the backlog age in seconds above which the fleet grows"
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Blocked",type=integer,JSONPath=`.status.summary.blocked`,description="rows that wait for an earlier event of their key"
 // +kubebuilder:printcolumn:name="Oldest",type=integer,JSONPath=`.status.summary.oldestUnsentSeconds`,description="age in seconds of the oldest unpublished row, also of a blocked one"

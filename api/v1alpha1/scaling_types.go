@@ -49,8 +49,8 @@ type Scaling struct {
 	// +optional
 	MaxDatabaseConnections int32 `json:"maxDatabaseConnections,omitempty"`
 
-	// targetBacklogAgeSeconds is how long the oldest claimable row may be due before the
-	// fleet scales up. Default: 30.
+	// targetBacklogAgeSeconds is the backlog age above which the fleet scales up. The backlog age
+	// is how long the oldest event that can be published has been due. Default: 30.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=86400
 	// +optional

@@ -1,4 +1,5 @@
 // Command versions rewrites CRD files that have only v1alpha1, so that they also serve v1beta1.
+// It also unwraps their descriptions.
 //
 // Both versions have the same fields, so the API server converts between them without a webhook.
 // They differ only in the schema defaults and the rule below, and in the column REASON of kubectl
@@ -61,7 +62,8 @@ func rewrite(path string) error {
 	beta["name"], beta["storage"] = "v1beta1", false
 	// kubectl apply keeps a copy of the CRD in an annotation of at most 256 KiB, and kubectl explain
 	// reads v1beta1.
-	dropDescriptions(child(alpha, "schema", "openAPIV3Schema"))
+	eachSchema(child(alpha, "schema", "openAPIV3Schema"), dropDescription)
+	eachSchema(child(beta, "schema", "openAPIV3Schema"), unwrapDescription)
 	if child(crd, "spec", "names")["kind"] == "OutboxRelay" {
 		for _, d := range defaults {
 			setDefault(alpha, d.parent, d.field, d.v1alpha1)
@@ -110,18 +112,6 @@ func setColumn(version object, name, path string) error {
 		}
 	}
 	return fmt.Errorf("there is no printer column %s", name)
-}
-
-func dropDescriptions(schema object) {
-	if schema == nil {
-		return
-	}
-	delete(schema, "description")
-	for name := range child(schema, "properties") {
-		dropDescriptions(child(schema, "properties", name))
-	}
-	dropDescriptions(child(schema, "items"))
-	dropDescriptions(child(schema, "additionalProperties"))
 }
 
 // child is nil if the path leads to no object.

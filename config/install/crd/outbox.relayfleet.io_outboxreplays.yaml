@@ -355,57 +355,51 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: |-
-          OutboxReplay requeues or discards the FAILED rows of one outbox, or marks waiting rows as
-          FAILED, and records the requester and the reason in an audit table. Without spec.execute
-          it is a dry run. Its name can have at most 50 characters and no dot.
+        description: OutboxReplay requeues or discards the FAILED rows of one outbox,
+          or marks waiting rows as FAILED, and records the requester and the reason
+          in an audit table. Without spec.execute it is a dry run. Its name can have
+          at most 50 characters and no dot.
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
           spec:
-            description: |-
-              spec describes the replay. You can change only execute, suspend, rowsPerSecond and
-              activeDeadlineSeconds. The other fields identify the replay, together with its namespace
-              and name, so applying the same object again never replays a row twice, even in a rebuilt
-              cluster.
+            description: spec describes the replay. You can change only execute, suspend,
+              rowsPerSecond and activeDeadlineSeconds. The other fields identify the
+              replay, together with its namespace and name, so applying the same object
+              again never replays a row twice, even in a rebuilt cluster.
             properties:
               activeDeadlineSeconds:
-                description: |-
-                  activeDeadlineSeconds limits the run time, without rolling back rows already replayed. A
-                  change applies immediately. Default: 86400.
+                description: 'activeDeadlineSeconds limits the run time, without rolling
+                  back rows already replayed. A change applies immediately. Default:
+                  86400.'
                 format: int64
                 maximum: 604800
                 minimum: 60
                 type: integer
               discard:
-                description: |-
-                  discard moves the rows to the audit table instead of requeueing them. They are never
-                  published, and no longer block later events. Default: false.
+                description: 'discard moves the rows to the audit table instead of
+                  requeueing them. They are never published, and no longer block later
+                  events. Default: false.'
                 type: boolean
               execute:
-                description: |-
-                  execute runs the replay and cannot be turned off again. When false, the status only
-                  counts the selected rows and lists a sample. Default: false.
+                description: 'execute runs the replay and cannot be turned off again.
+                  When false, the status only counts the selected rows and lists a
+                  sample. Default: false.'
                 type: boolean
               markFailed:
-                description: |-
-                  markFailed selects waiting rows and marks them as FAILED, so that you can list, correct or
-                  discard them. Requires selection.topics. Default: false.
+                description: 'markFailed selects waiting rows and marks them as FAILED,
+                  so that you can list, correct or discard them. Requires selection.topics.
+                  Default: false.'
                 type: boolean
               reason:
                 description: reason explains why the replay is needed. It is stored
@@ -430,21 +424,18 @@ spec:
                 - name
                 type: object
               republish:
-                description: |-
-                  republish selects SENT rows instead of FAILED ones, and publishes them again. Default:
-                  false.
+                description: 'republish selects SENT rows instead of FAILED ones,
+                  and publishes them again. Default: false.'
                 type: boolean
               requestedBy:
-                description: |-
-                  requestedBy names the requester. It is stored in the audit table and is not
-                  verified.
+                description: requestedBy names the requester. It is stored in the
+                  audit table and is not verified.
                 maxLength: 200
                 minLength: 1
                 type: string
               rowsPerSecond:
-                description: |-
-                  rowsPerSecond limits the replay rate. A change applies at the next start. Default:
-                  500.
+                description: 'rowsPerSecond limits the replay rate. A change applies
+                  at the next start. Default: 500.'
                 format: int32
                 maximum: 100000
                 minimum: 1
@@ -454,17 +445,17 @@ spec:
                   that is set.
                 properties:
                   errorPattern:
-                    description: |-
-                      errorPattern is an SQL LIKE pattern for the recorded error: % matches any text and _
-                      one character. Default: any error.
+                    description: 'errorPattern is an SQL LIKE pattern for the recorded
+                      error: % matches any text and _ one character. Default: any
+                      error.'
                     maxLength: 200
                     minLength: 1
                     type: string
                   failedBefore:
-                    description: |-
-                      failedBefore selects rows that became FAILED (or SENT, with republish) before this time on
-                      the database's clock, such as 2026-12-01T10:00:00Z. It keeps out failures that occur after
-                      you review the dry run. Set this or until.
+                    description: failedBefore selects rows that became FAILED (or
+                      SENT, with republish) before this time on the database's clock,
+                      such as 2026-12-01T10:00:00Z. It keeps out failures that occur
+                      after you review the dry run. Set this or until.
                     format: date-time
                     type: string
                     x-kubernetes-validations:
@@ -507,9 +498,8 @@ spec:
                     - message: write a time as 2026-12-01T10:00:00Z
                       rule: self.getFullYear() >= 0
                   topics:
-                    description: |-
-                      topics selects rows by topic. Rows without a topic of their own count as the fleet's
-                      topic. Default: all topics.
+                    description: 'topics selects rows by topic. Rows without a topic
+                      of their own count as the fleet''s topic. Default: all topics.'
                     items:
                       maxLength: 500
                       minLength: 1
@@ -519,9 +509,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   until:
-                    description: |-
-                      until selects rows that became FAILED (SENT with republish, or were created with
-                      markFailed) before this time. Use it instead of failedBefore when you set topics or since.
+                    description: until selects rows that became FAILED (SENT with
+                      republish, or were created with markFailed) before this time.
+                      Use it instead of failedBefore when you set topics or since.
                     format: date-time
                     type: string
                     x-kubernetes-validations:
@@ -536,9 +526,8 @@ spec:
                 - message: since must be before until
                   rule: '!has(self.since) || !has(self.until) || self.since < self.until'
               suspend:
-                description: |-
-                  suspend stops the replay after the current batch. Set it to false to resume.
-                  Default: false.
+                description: 'suspend stops the replay after the current batch. Set
+                  it to false to resume. Default: false.'
                 type: boolean
             required:
             - reason
@@ -575,39 +564,39 @@ spec:
               unknown rather than zero.
             properties:
               conditions:
-                description: |-
-                  conditions are Ready (True after success), Complete (True when no row remains),
-                  Reconciling and Stalled.
+                description: conditions are Ready (True after success), Complete (True
+                  when no row remains), Reconciling and Stalled.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -642,9 +631,9 @@ spec:
                 format: int64
                 type: integer
               failedAgain:
-                description: |-
-                  failedAgain is the number of requeued rows that were FAILED again when the replay ended.
-                  It watches them for up to 30 seconds.
+                description: failedAgain is the number of requeued rows that were
+                  FAILED again when the replay ended. It watches them for up to 30
+                  seconds.
                 format: int64
                 type: integer
               finishedAt:
@@ -657,15 +646,13 @@ spec:
                 format: int64
                 type: integer
               observedGeneration:
-                description: |-
-                  observedGeneration is the last reconciled generation, or -1 before the first
-                  reconcile.
+                description: observedGeneration is the last reconciled generation,
+                  or -1 before the first reconcile.
                 format: int64
                 type: integer
               pending:
-                description: |-
-                  pending is the number of requeued rows that were neither published nor FAILED when the
-                  replay ended. They can still fail.
+                description: pending is the number of requeued rows that were neither
+                  published nor FAILED when the replay ended. They can still fail.
                 format: int64
                 type: integer
               replayed:
@@ -678,9 +665,8 @@ spec:
                 maxLength: 64
                 type: string
               sample:
-                description: |-
-                  sample lists the primary keys of the first 20 selected rows, or fewer if the keys
-                  are long.
+                description: sample lists the primary keys of the first 20 selected
+                  rows, or fewer if the keys are long.
                 items:
                   maxLength: 200
                   type: string

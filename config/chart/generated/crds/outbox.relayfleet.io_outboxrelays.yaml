@@ -30,11 +30,11 @@ spec:
       jsonPath: .status.readyReplicas
       name: Relays
       type: integer
-    - description: seconds that the oldest row has been due for
+    - description: backlog age in seconds, without blocked rows
       jsonPath: .status.summary.lagSeconds
       name: Lag
       type: integer
-    - description: the lag in seconds above which the fleet grows
+    - description: the backlog age in seconds above which the fleet grows
       jsonPath: .status.scaling.effective.targetBacklogAgeSeconds
       name: Target
       type: integer
@@ -3225,11 +3225,11 @@ spec:
       jsonPath: .status.readyReplicas
       name: Relays
       type: integer
-    - description: seconds that the oldest row has been due for
+    - description: backlog age in seconds, without blocked rows
       jsonPath: .status.summary.lagSeconds
       name: Lag
       type: integer
-    - description: the lag in seconds above which the fleet grows
+    - description: the backlog age in seconds above which the fleet grows
       jsonPath: .status.scaling.effective.targetBacklogAgeSeconds
       name: Target
       type: integer
@@ -3300,68 +3300,50 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: |-
-          OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL outbox table to
-          Kafka. Its name can have at most 50 characters and no dot, because pods and labels are
-          named after it.
+        description: OutboxRelay is a fleet of relays that publish the rows of one
+          PostgreSQL outbox table to Kafka. Its name can have at most 50 characters
+          and no dot, because pods and labels are named after it.
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
           spec:
             description: |-
-              spec is the desired state. You can change every field, and the operator never writes to
-              it.
+              spec is the desired state. You can change every field, and the operator never writes to it.
 
-              Changes to scaling, replicas, suspend, backlog, provision, podMonitor and networkPolicy
-              take effect without a restart. Any other change starts a rolling update, which removes an
-              old relay only after a new one is ready. If you change the delivery, the ordering or the
-              mapping that claims use, the new relays become ready but do not claim rows until the last
-              old one has stopped.
+              Changes to scaling, replicas, suspend, backlog, provision, podMonitor and networkPolicy take effect without a restart. Any other change starts a rolling update, which removes an old relay only after a new one is ready. If you change the delivery, the ordering or the mapping that claims use, the new relays become ready but do not claim rows until the last old one has stopped.
 
-              The API server accepts fields that contradict the mapping or its preset. The fleet then
-              becomes Stalled with the reason SettingsInvalid, and running relays keep their previous
-              settings. Run "relayfleet validate" to catch such mistakes beforehand.
+              The API server accepts fields that contradict the mapping or its preset. The fleet then becomes Stalled with the reason SettingsInvalid, and running relays keep their previous settings. Run "relayfleet validate" to catch such mistakes beforehand.
 
-              Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays report
-              that and wait for it. When its content changes, they test it on a separate connection and
-              switch to it within two minutes, without a restart. Invalid or deleted content does not
-              affect running relays. To replace an immutable Secret or ConfigMap, use a new name,
-              because Kubernetes keeps serving the old content to pods.
+              Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays report that and wait for it. When its content changes, they test it on a separate connection and switch to it within two minutes, without a restart. Invalid or deleted content does not affect running relays. To replace an immutable Secret or ConfigMap, use a new name, because Kubernetes keeps serving the old content to pods.
 
               The length of PostgreSQL names and status values is counted in bytes.
             properties:
               backlog:
-                description: |-
-                  backlog sets the thresholds of the BacklogOverLimit condition, which do not affect
-                  scaling. A change applies when the relays next report.
+                description: backlog sets the thresholds of the BacklogOverLimit condition,
+                  which do not affect scaling. A change applies when the relays next
+                  report.
                 properties:
                   limitBytes:
-                    description: |-
-                      limitBytes is the threshold for the table's size on disk, including indexes and
-                      published rows. Default: no limit.
+                    description: 'limitBytes is the threshold for the table''s size
+                      on disk, including indexes and published rows. Default: no limit.'
                     format: int64
                     maximum: 1000000000000000
                     minimum: 1048576
                     type: integer
                   limitRows:
-                    description: |-
-                      limitRows is the threshold for eligible plus blocked rows. A value of 10000 or more is
-                      compared with status.backlog.estimatedRows. Default: no limit.
+                    description: 'limitRows is the threshold for eligible plus blocked
+                      rows. A value of 10000 or more is compared with status.backlog.estimatedRows.
+                      Default: no limit.'
                     format: int64
                     maximum: 1000000000000
                     minimum: 1
@@ -3425,19 +3407,19 @@ spec:
                 - typeFrom
                 type: object
               commonMetadata:
-                description: |-
-                  commonMetadata adds labels and annotations to every object that the operator creates for
-                  the fleet and its replays, including pods. A change that affects the pods replaces the
-                  relays. The OutboxRelay's own metadata is never copied. Default: none.
+                description: 'commonMetadata adds labels and annotations to every
+                  object that the operator creates for the fleet and its replays,
+                  including pods. A change that affects the pods replaces the relays.
+                  The OutboxRelay''s own metadata is never copied. Default: none.'
                 properties:
                   annotations:
                     additionalProperties:
                       description: AnnotationValue is the value of an annotation.
                       maxLength: 4096
                       type: string
-                    description: |-
-                      annotations are added to every object, but pod.annotations take precedence. Annotations
-                      for the operator, Deployments, cloud identities, AppArmor and seccomp are not allowed.
+                    description: annotations are added to every object, but pod.annotations
+                      take precedence. Annotations for the operator, Deployments,
+                      cloud identities, AppArmor and seccomp are not allowed.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -3459,9 +3441,9 @@ spec:
                       - message: 'write the value of a label: letters, digits, ''-'',
                           ''_'' and ''.'''
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
-                    description: |-
-                      labels are added to every object, but pod.labels and podMonitor.labels take precedence.
-                      Labels that the operator or Kubernetes sets are reserved.
+                    description: labels are added to every object, but pod.labels
+                      and podMonitor.labels take precedence. Labels that the operator
+                      or Kubernetes sets are reserved.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -3477,9 +3459,9 @@ spec:
                 description: database configures the PostgreSQL connection.
                 properties:
                   host:
-                    description: |-
-                      host is the server's name or IP address, as an alternative to uriFrom. With it, you also
-                      need name, either username or usernameFrom, and either passwordFrom or identity.
+                    description: host is the server's name or IP address, as an alternative
+                      to uriFrom. With it, you also need name, either username or
+                      usernameFrom, and either passwordFrom or identity.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -3488,14 +3470,14 @@ spec:
                         port or brackets
                       rule: self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')
                   identity:
-                    description: |-
-                      identity logs in to a database on AWS, Azure or Google Cloud with the pod's identity,
-                      instead of passwordFrom or the password in the URI. Requires TLS.
+                    description: identity logs in to a database on AWS, Azure or Google
+                      Cloud with the pod's identity, instead of passwordFrom or the
+                      password in the URI. Requires TLS.
                     properties:
                       aws:
-                        description: |-
-                          aws signs each login with the IAM role that the pod gets from IRSA or EKS Pod Identity.
-                          The node's role is never used.
+                        description: aws signs each login with the IAM role that the
+                          pod gets from IRSA or EKS Pod Identity. The node's role
+                          is never used.
                         properties:
                           region:
                             description: region is the server's region, such as eu-central-1.
@@ -3509,9 +3491,9 @@ spec:
                         - region
                         type: object
                       azure:
-                        description: |-
-                          azure logs in to Azure Database for PostgreSQL with a Microsoft Entra token. Only for the
-                          database, with tls.mode VerifyFull.
+                        description: azure logs in to Azure Database for PostgreSQL
+                          with a Microsoft Entra token. Only for the database, with
+                          tls.mode VerifyFull.
                         properties:
                           clientID:
                             description: clientID is the client ID of the managed
@@ -3543,9 +3525,9 @@ spec:
                         - tenantID
                         type: object
                       caFrom:
-                        description: |-
-                          caFrom selects the trusted CA certificates for the Azure or Google endpoints. Default: the
-                          image's CA bundle.
+                        description: 'caFrom selects the trusted CA certificates for
+                          the Azure or Google endpoints. Default: the image''s CA
+                          bundle.'
                         properties:
                           configMapKeyRef:
                             description: configMapKeyRef selects a key of a ConfigMap.
@@ -3608,14 +3590,13 @@ spec:
                         - message: write exactly one of secretKeyRef and configMapKeyRef
                           rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       google:
-                        description: |-
-                          google logs in to Cloud SQL or Managed Service for Apache Kafka as a Google service
-                          account. Requires tls.mode VerifyFull or, for the database, VerifyCA with tls.caFrom.
+                        description: google logs in to Cloud SQL or Managed Service
+                          for Apache Kafka as a Google service account. Requires tls.mode
+                          VerifyFull or, for the database, VerifyCA with tls.caFrom.
                         properties:
                           iamEndpoint:
-                            description: |-
-                              iamEndpoint is the address of the IAM credentials service. Default:
-                              `https://iamcredentials.googleapis.com`.
+                            description: 'iamEndpoint is the address of the IAM credentials
+                              service. Default: `https://iamcredentials.googleapis.com`.'
                             maxLength: 270
                             minLength: 1
                             type: string
@@ -3623,11 +3604,10 @@ spec:
                             - message: write https://HOST or https://HOST:PORT
                               rule: self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]+)?/?$')
                           provider:
-                            description: |-
-                              provider is the workload identity provider that trusts the cluster. For GKE it is
-                              `identitynamespace:PROJECT.svc.id.goog:ISSUER`, with the URL of the cluster's token
-                              issuer. For another cluster it is
-                              `//iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME`.
+                            description: provider is the workload identity provider
+                              that trusts the cluster. For GKE it is `identitynamespace:PROJECT.svc.id.goog:ISSUER`,
+                              with the URL of the cluster's token issuer. For another
+                              cluster it is `//iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME`.
                             maxLength: 400
                             minLength: 1
                             type: string
@@ -3647,9 +3627,9 @@ spec:
                                 as relay@shop.iam.gserviceaccount.com
                               rule: self.matches('^[a-z0-9-]+@[a-z0-9.-]+[.]gserviceaccount[.]com$')
                           stsEndpoint:
-                            description: |-
-                              stsEndpoint is the address of the Security Token Service, for example behind Private
-                              Service Connect. Default: `https://sts.googleapis.com`.
+                            description: 'stsEndpoint is the address of the Security
+                              Token Service, for example behind Private Service Connect.
+                              Default: `https://sts.googleapis.com`.'
                             maxLength: 270
                             minLength: 1
                             type: string
@@ -3716,10 +3696,10 @@ spec:
                     - secretKeyRef
                     type: object
                   pooling:
-                    description: |-
-                      pooling is Session if a connection keeps its server session, or Transaction behind a
-                      pooler in transaction mode. Claims by shard need Session. With Transaction, nothing
-                      prevents two fleets from using the same table. Default: Session.
+                    description: 'pooling is Session if a connection keeps its server
+                      session, or Transaction behind a pooler in transaction mode.
+                      Claims by shard need Session. With Transaction, nothing prevents
+                      two fleets from using the same table. Default: Session.'
                     enum:
                     - Session
                     - Transaction
@@ -3736,9 +3716,9 @@ spec:
                       with the image''s CA bundle.'
                     properties:
                       caFrom:
-                        description: |-
-                          caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull
-                          or VerifyCA. Default: the image's CA bundle.
+                        description: 'caFrom selects the trusted CA certificates,
+                          in PEM format. Requires mode VerifyFull or VerifyCA. Default:
+                          the image''s CA bundle.'
                         properties:
                           configMapKeyRef:
                             description: configMapKeyRef selects a key of a ConfigMap.
@@ -3801,9 +3781,8 @@ spec:
                         - message: write exactly one of secretKeyRef and configMapKeyRef
                           rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       clientCertificateFrom:
-                        description: |-
-                          clientCertificateFrom selects the client certificate for mutual TLS. Not allowed with mode
-                          Disable.
+                        description: clientCertificateFrom selects the client certificate
+                          for mutual TLS. Not allowed with mode Disable.
                         properties:
                           secretRef:
                             description: secretRef selects the Secret with the certificate
@@ -3849,10 +3828,10 @@ spec:
                         - secretRef
                         type: object
                       mode:
-                        description: |-
-                          mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
-                          certificate only), Require (encrypt without verification) or Disable (no
-                          encryption). A stricter sslmode in the URI takes precedence. Default: VerifyFull.
+                        description: 'mode is VerifyFull (verify certificate and host
+                          name), VerifyCA (verify the certificate only), Require (encrypt
+                          without verification) or Disable (no encryption). A stricter
+                          sslmode in the URI takes precedence. Default: VerifyFull.'
                         enum:
                         - VerifyFull
                         - VerifyCA
@@ -3870,9 +3849,8 @@ spec:
                       rule: '!has(self.clientCertificateFrom) || !has(self.mode) ||
                         self.mode != ''Disable'''
                   uriFrom:
-                    description: |-
-                      uriFrom selects a connection URI of the form
-                      `postgresql://user:password@host:port/database`. Set either uriFrom or host.
+                    description: uriFrom selects a connection URI of the form `postgresql://user:password@host:port/database`.
+                      Set either uriFrom or host.
                     properties:
                       secretKeyRef:
                         description: secretKeyRef selects a key of a Secret.
@@ -3974,11 +3952,11 @@ spec:
                   rule: '!self.?identity.?google.hasValue() || self.?tls.?mode.orValue(''VerifyFull'')
                     == ''VerifyFull'' || self.tls.mode == ''VerifyCA'' && has(self.tls.caFrom)'
               delivery:
-                description: |-
-                  delivery is AtLeastOnce (a crash can cause duplicates) or ExactlyOnce (each event is
-                  appended to its topic once, or counted in status.eventsInDoubt). ExactlyOnce requires
-                  claims by shard and the table relayfleet_journal, which "relayfleet schema apply
-                  --delivery ExactlyOnce" creates. Default: AtLeastOnce.
+                description: 'delivery is AtLeastOnce (a crash can cause duplicates)
+                  or ExactlyOnce (each event is appended to its topic once, or counted
+                  in status.eventsInDoubt). ExactlyOnce requires claims by shard and
+                  the table relayfleet_journal, which "relayfleet schema apply --delivery
+                  ExactlyOnce" creates. Default: AtLeastOnce.'
                 enum:
                 - AtLeastOnce
                 - ExactlyOnce
@@ -3986,24 +3964,25 @@ spec:
               destination:
                 default:
                   protect: true
-                description: |-
-                  destination guards against publishing the table to another Kafka cluster or topic by
-                  accident. Because published rows are deleted, such a mistake would lose events.
+                description: destination guards against publishing the table to another
+                  Kafka cluster or topic by accident. Because published rows are deleted,
+                  such a mistake would lose events.
                 properties:
                   protect:
                     default: true
-                    description: |-
-                      protect records this resource and its Kafka cluster, topic and topicFrom in the
-                      relayfleet_destination table. A fleet with a different destination then cannot take over
-                      the outbox, even while this one is suspended. Once the fleet has published, provision
-                      refuses to create a table or topic with a new name. Fleets respect an existing record
-                      whatever this field says. Default: true.
+                    description: 'protect records this resource and its Kafka cluster,
+                      topic and topicFrom in the relayfleet_destination table. A fleet
+                      with a different destination then cannot take over the outbox,
+                      even while this one is suspended. Once the fleet has published,
+                      provision refuses to create a table or topic with a new name.
+                      Fleets respect an existing record whatever this field says.
+                      Default: true.'
                     type: boolean
                   replaces:
-                    description: |-
-                      replaces confirms an intended change by naming what this fleet replaces: the destination
-                      recorded by another fleet, or its own previous table or topic. If a fleet is refused, its
-                      condition tells you what to set here. Default: nothing.
+                    description: 'replaces confirms an intended change by naming what
+                      this fleet replaces: the destination recorded by another fleet,
+                      or its own previous table or topic. If a fleet is refused, its
+                      condition tells you what to set here. Default: nothing.'
                     properties:
                       clusterID:
                         description: 'clusterID is the recorded id of the Kafka cluster.
@@ -4013,9 +3992,8 @@ spec:
                         pattern: ^[ -~]*$
                         type: string
                       table:
-                        description: |-
-                          table is the fleet's previous table, as "schema.table". It allows provision to create a
-                          table with a new name.
+                        description: table is the fleet's previous table, as "schema.table".
+                          It allows provision to create a table with a new name.
                         maxLength: 127
                         minLength: 1
                         type: string
@@ -4034,9 +4012,8 @@ spec:
                           this fleet''s own.'
                         properties:
                           column:
-                            description: |-
-                              column is the column with the topic. Rows with NULL go to spec.topic. Set this or
-                              template.
+                            description: column is the column with the topic. Rows
+                              with NULL go to spec.topic. Set this or template.
                             maxLength: 63
                             minLength: 1
                             type: string
@@ -4049,9 +4026,9 @@ spec:
                                 not allow it'
                               rule: '!self.contains(''\u0000'')'
                           template:
-                            description: |-
-                              template is a topic name in which each {column} is replaced by the row's value. A template
-                              without placeholders sends all rows to one topic. Set this or column.
+                            description: template is a topic name in which each {column}
+                              is replaced by the row's value. A template without placeholders
+                              sends all rows to one topic. Set this or column.
                             maxLength: 249
                             minLength: 1
                             type: string
@@ -4071,16 +4048,16 @@ spec:
                     type: object
                 type: object
               encoding:
-                description: |-
-                  encoding writes keys and values the way a Kafka Connect converter does behind Debezium's
-                  outbox event router. Default: keys are sent unchanged, and values follow schemaRegistry.
+                description: 'encoding writes keys and values the way a Kafka Connect
+                  converter does behind Debezium''s outbox event router. Default:
+                  keys are sent unchanged, and values follow schemaRegistry.'
                 properties:
                   key:
-                    description: |-
-                      key is Plain (StringConverter), JSON or JSONWithSchema (JsonConverter without and with
-                      schemas), or Avro (version 1 of the subject TOPIC-key, unless schemaRegistry.versions pins
-                      another). Changing it moves keys to other partitions. Default: like Plain, with a warning
-                      if the registry has a key subject.
+                    description: 'key is Plain (StringConverter), JSON or JSONWithSchema
+                      (JsonConverter without and with schemas), or Avro (version 1
+                      of the subject TOPIC-key, unless schemaRegistry.versions pins
+                      another). Changing it moves keys to other partitions. Default:
+                      like Plain, with a warning if the registry has a key subject.'
                     enum:
                     - Plain
                     - JSON
@@ -4088,11 +4065,11 @@ spec:
                     - Avro
                     type: string
                   value:
-                    description: |-
-                      value is Plain (unchanged, even with a registry), or sends the payload as one string:
-                      JSONString or JSONStringWithSchema (JsonConverter without and with schemas), or AvroString
-                      (subject TOPIC-value). Default: the registered schema with schemaRegistry, otherwise
-                      Plain.
+                    description: 'value is Plain (unchanged, even with a registry),
+                      or sends the payload as one string: JSONString or JSONStringWithSchema
+                      (JsonConverter without and with schemas), or AvroString (subject
+                      TOPIC-value). Default: the registered schema with schemaRegistry,
+                      otherwise Plain.'
                     enum:
                     - Plain
                     - JSONString
@@ -4101,9 +4078,9 @@ spec:
                     type: string
                 type: object
               image:
-                description: |-
-                  image pins the relay image. If it does not support a field that you have set, the status
-                  reports ImageTooOld. Default: the operator's image, which follows operator upgrades.
+                description: 'image pins the relay image. If it does not support a
+                  field that you have set, the status reports ImageTooOld. Default:
+                  the operator''s image, which follows operator upgrades.'
                 maxLength: 500
                 minLength: 1
                 type: string
@@ -4114,9 +4091,8 @@ spec:
                 description: kafka configures the Kafka connection.
                 properties:
                   authentication:
-                    description: |-
-                      authentication configures SASL. PLAIN and OAUTHBEARER require tls. Default: no
-                      authentication.
+                    description: 'authentication configures SASL. PLAIN and OAUTHBEARER
+                      require tls. Default: no authentication.'
                     properties:
                       extensions:
                         additionalProperties:
@@ -4127,10 +4103,10 @@ spec:
                           - message: write an extension value in printable ASCII,
                               not empty
                             rule: self.matches('^[ -~]+$')
-                        description: |-
-                          extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's logicalCluster
-                          and identityPoolId. Names can contain only letters, and values up to 500 printable ASCII
-                          characters.
+                        description: extensions are SASL extensions for OAUTHBEARER,
+                          such as Confluent Cloud's logicalCluster and identityPoolId.
+                          Names can contain only letters, and values up to 500 printable
+                          ASCII characters.
                         maxProperties: 10
                         type: object
                         x-kubernetes-validations:
@@ -4138,14 +4114,14 @@ spec:
                             logicalCluster; auth is reserved
                           rule: self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')
                       identity:
-                        description: |-
-                          identity logs in to Amazon MSK or Google's Managed Kafka with the pod's identity. Only for
-                          OAUTHBEARER, as an alternative to oauth.
+                        description: identity logs in to Amazon MSK or Google's Managed
+                          Kafka with the pod's identity. Only for OAUTHBEARER, as
+                          an alternative to oauth.
                         properties:
                           aws:
-                            description: |-
-                              aws signs each login with the IAM role that the pod gets from IRSA or EKS Pod Identity.
-                              The node's role is never used.
+                            description: aws signs each login with the IAM role that
+                              the pod gets from IRSA or EKS Pod Identity. The node's
+                              role is never used.
                             properties:
                               region:
                                 description: region is the server's region, such as
@@ -4160,9 +4136,9 @@ spec:
                             - region
                             type: object
                           azure:
-                            description: |-
-                              azure logs in to Azure Database for PostgreSQL with a Microsoft Entra token. Only for the
-                              database, with tls.mode VerifyFull.
+                            description: azure logs in to Azure Database for PostgreSQL
+                              with a Microsoft Entra token. Only for the database,
+                              with tls.mode VerifyFull.
                             properties:
                               clientID:
                                 description: clientID is the client ID of the managed
@@ -4195,9 +4171,9 @@ spec:
                             - tenantID
                             type: object
                           caFrom:
-                            description: |-
-                              caFrom selects the trusted CA certificates for the Azure or Google endpoints. Default: the
-                              image's CA bundle.
+                            description: 'caFrom selects the trusted CA certificates
+                              for the Azure or Google endpoints. Default: the image''s
+                              CA bundle.'
                             properties:
                               configMapKeyRef:
                                 description: configMapKeyRef selects a key of a ConfigMap.
@@ -4262,14 +4238,14 @@ spec:
                             - message: write exactly one of secretKeyRef and configMapKeyRef
                               rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                           google:
-                            description: |-
-                              google logs in to Cloud SQL or Managed Service for Apache Kafka as a Google service
-                              account. Requires tls.mode VerifyFull or, for the database, VerifyCA with tls.caFrom.
+                            description: google logs in to Cloud SQL or Managed Service
+                              for Apache Kafka as a Google service account. Requires
+                              tls.mode VerifyFull or, for the database, VerifyCA with
+                              tls.caFrom.
                             properties:
                               iamEndpoint:
-                                description: |-
-                                  iamEndpoint is the address of the IAM credentials service. Default:
-                                  `https://iamcredentials.googleapis.com`.
+                                description: 'iamEndpoint is the address of the IAM
+                                  credentials service. Default: `https://iamcredentials.googleapis.com`.'
                                 maxLength: 270
                                 minLength: 1
                                 type: string
@@ -4277,11 +4253,10 @@ spec:
                                 - message: write https://HOST or https://HOST:PORT
                                   rule: self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]+)?/?$')
                               provider:
-                                description: |-
-                                  provider is the workload identity provider that trusts the cluster. For GKE it is
-                                  `identitynamespace:PROJECT.svc.id.goog:ISSUER`, with the URL of the cluster's token
-                                  issuer. For another cluster it is
-                                  `//iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME`.
+                                description: provider is the workload identity provider
+                                  that trusts the cluster. For GKE it is `identitynamespace:PROJECT.svc.id.goog:ISSUER`,
+                                  with the URL of the cluster's token issuer. For
+                                  another cluster it is `//iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME`.
                                 maxLength: 400
                                 minLength: 1
                                 type: string
@@ -4301,9 +4276,9 @@ spec:
                                     such as relay@shop.iam.gserviceaccount.com
                                   rule: self.matches('^[a-z0-9-]+@[a-z0-9.-]+[.]gserviceaccount[.]com$')
                               stsEndpoint:
-                                description: |-
-                                  stsEndpoint is the address of the Security Token Service, for example behind Private
-                                  Service Connect. Default: `https://sts.googleapis.com`.
+                                description: 'stsEndpoint is the address of the Security
+                                  Token Service, for example behind Private Service
+                                  Connect. Default: `https://sts.googleapis.com`.'
                                 maxLength: 270
                                 minLength: 1
                                 type: string
@@ -4323,9 +4298,9 @@ spec:
                         - message: aws takes no caFrom
                           rule: '!has(self.aws) || !has(self.caFrom)'
                       oauth:
-                        description: |-
-                          oauth fetches tokens with the client credentials grant. Only for OAUTHBEARER, which
-                          requires one of oauth, tokenFrom and identity.
+                        description: oauth fetches tokens with the client credentials
+                          grant. Only for OAUTHBEARER, which requires one of oauth,
+                          tokenFrom and identity.
                         properties:
                           audience:
                             description: audience is the audience to request.
@@ -4333,9 +4308,8 @@ spec:
                             minLength: 1
                             type: string
                           caFrom:
-                            description: |-
-                              caFrom selects the trusted CA certificates for the token endpoint. Default: the
-                              image's CA bundle.
+                            description: 'caFrom selects the trusted CA certificates
+                              for the token endpoint. Default: the image''s CA bundle.'
                             properties:
                               configMapKeyRef:
                                 description: configMapKeyRef selects a key of a ConfigMap.
@@ -4462,9 +4436,8 @@ spec:
                         - tokenEndpoint
                         type: object
                       passwordFrom:
-                        description: |-
-                          passwordFrom selects the password. Required with PLAIN and SCRAM, not allowed with
-                          OAUTHBEARER.
+                        description: passwordFrom selects the password. Required with
+                          PLAIN and SCRAM, not allowed with OAUTHBEARER.
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
@@ -4497,9 +4470,9 @@ spec:
                         - secretKeyRef
                         type: object
                       tokenFrom:
-                        description: |-
-                          tokenFrom selects a bearer token that another program renews. Only for OAUTHBEARER, as an
-                          alternative to oauth.
+                        description: tokenFrom selects a bearer token that another
+                          program renews. Only for OAUTHBEARER, as an alternative
+                          to oauth.
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
@@ -4540,9 +4513,9 @@ spec:
                         - OAUTHBEARER
                         type: string
                       username:
-                        description: |-
-                          username is the SASL user name. PLAIN and SCRAM require either username or
-                          usernameFrom. Not allowed with OAUTHBEARER.
+                        description: username is the SASL user name. PLAIN and SCRAM
+                          require either username or usernameFrom. Not allowed with
+                          OAUTHBEARER.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -4615,18 +4588,18 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   clientID:
-                    description: |-
-                      clientID is the client.id of all broker connections, in printable ASCII. It is used by
-                      quotas and zone-aware brokers. Default: "relayfleet", a space and the pod's name.
+                    description: 'clientID is the client.id of all broker connections,
+                      in printable ASCII. It is used by quotas and zone-aware brokers.
+                      Default: "relayfleet", a space and the pod''s name.'
                     maxLength: 255
                     minLength: 1
                     pattern: ^[ -~]*$
                     type: string
                   compression:
                     default: None
-                    description: |-
-                      compression is the codec for record batches. With Azure Event Hubs, any value but Gzip
-                      sends them uncompressed. Default: None.
+                    description: 'compression is the codec for record batches. With
+                      Azure Event Hubs, any value but Gzip sends them uncompressed.
+                      Default: None.'
                     enum:
                     - LZ4
                     - Zstd
@@ -4634,14 +4607,13 @@ spec:
                     - Gzip
                     type: string
                   tls:
-                    description: |-
-                      tls enables TLS to the brokers. Set it to {} for VerifyFull with the image's CA bundle.
-                      Default: no encryption.
+                    description: 'tls enables TLS to the brokers. Set it to {} for
+                      VerifyFull with the image''s CA bundle. Default: no encryption.'
                     properties:
                       caFrom:
-                        description: |-
-                          caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull
-                          or VerifyCA. Default: the image's CA bundle.
+                        description: 'caFrom selects the trusted CA certificates,
+                          in PEM format. Requires mode VerifyFull or VerifyCA. Default:
+                          the image''s CA bundle.'
                         properties:
                           configMapKeyRef:
                             description: configMapKeyRef selects a key of a ConfigMap.
@@ -4704,9 +4676,9 @@ spec:
                         - message: write exactly one of secretKeyRef and configMapKeyRef
                           rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       clientCertificateFrom:
-                        description: |-
-                          clientCertificateFrom selects the client certificate for mutual TLS. A Strimzi user
-                          Secret has the keys user.crt and user.key.
+                        description: clientCertificateFrom selects the client certificate
+                          for mutual TLS. A Strimzi user Secret has the keys user.crt
+                          and user.key.
                         properties:
                           secretRef:
                             description: secretRef selects the Secret with the certificate
@@ -4752,9 +4724,9 @@ spec:
                         - secretRef
                         type: object
                       mode:
-                        description: |-
-                          mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
-                          certificate only) or Require (encrypt without verification). Default: VerifyFull.
+                        description: 'mode is VerifyFull (verify certificate and host
+                          name), VerifyCA (verify the certificate only) or Require
+                          (encrypt without verification). Default: VerifyFull.'
                         enum:
                         - VerifyFull
                         - VerifyCA
@@ -4781,18 +4753,18 @@ spec:
                   rule: '!self.?authentication.?identity.?google.hasValue() || self.?tls.?mode.orValue(''VerifyFull'')
                     == ''VerifyFull'''
               leaseDurationSeconds:
-                description: |-
-                  leaseDurationSeconds is how long a frozen or disconnected relay keeps its shards. A relay
-                  that crashes frees them at once. With claims in rows, it is how long a claim is valid
-                  before another relay can publish the rows. Default: 30.
+                description: 'leaseDurationSeconds is how long a frozen or disconnected
+                  relay keeps its shards. A relay that crashes frees them at once.
+                  With claims in rows, it is how long a claim is valid before another
+                  relay can publish the rows. Default: 30.'
                 format: int32
                 maximum: 3600
                 minimum: 5
                 type: integer
               logLevel:
-                description: |-
-                  logLevel sets how much the relays log. Debug logs every batch, without keys or payloads,
-                  and is very verbose under load. Changing it replaces the relays. Default: Info.
+                description: 'logLevel sets how much the relays log. Debug logs every
+                  batch, without keys or payloads, and is very verbose under load.
+                  Changing it replaces the relays. Default: Info.'
                 enum:
                 - Info
                 - Debug
@@ -4804,19 +4776,20 @@ spec:
                   Default: the Queue preset.'
                 properties:
                   columns:
-                    description: |-
-                      columns overrides the preset's column names. Names are case-sensitive, and an empty one
-                      means that the table has no such column. Relays write to status, generation, claimToken,
-                      attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError, so these must differ
-                      from each other and from id, eventID, sequence, partitionKey, key, payload and createdAt.
-                      Claims by shard need attempts, nextAttemptAt, createdAt, sentAt, failedAt and lastError,
-                      which default to their names in the Queue preset. A timestamp without a time zone is read
-                      as UTC. Default: from the preset.
+                    description: 'columns overrides the preset''s column names. Names
+                      are case-sensitive, and an empty one means that the table has
+                      no such column. Relays write to status, generation, claimToken,
+                      attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError,
+                      so these must differ from each other and from id, eventID, sequence,
+                      partitionKey, key, payload and createdAt. Claims by shard need
+                      attempts, nextAttemptAt, createdAt, sentAt, failedAt and lastError,
+                      which default to their names in the Queue preset. A timestamp
+                      without a time zone is read as UTC. Default: from the preset.'
                     properties:
                       attempts:
-                        description: |-
-                          attempts counts rejections, or claims if the table uses claims in rows: smallint, integer
-                          or bigint. Without this column, attempts are unlimited.
+                        description: 'attempts counts rejections, or claims if the
+                          table uses claims in rows: smallint, integer or bigint.
+                          Without this column, attempts are unlimited.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -4827,10 +4800,10 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       claimToken:
-                        description: |-
-                          claimToken is a random value per claim: uuid or text. Only for claims in rows.
-                          Without this column, only the server's start time fences a claim whose commit was
-                          lost, and an event that crashes relays never becomes FAILED.
+                        description: 'claimToken is a random value per claim: uuid
+                          or text. Only for claims in rows. Without this column, only
+                          the server''s start time fences a claim whose commit was
+                          lost, and an event that crashes relays never becomes FAILED.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -4841,9 +4814,9 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       contentType:
-                        description: |-
-                          contentType is the payload's media type: text. Without this column, it is derived
-                          from the payload's column type.
+                        description: 'contentType is the payload''s media type: text.
+                          Without this column, it is derived from the payload''s column
+                          type.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -4854,9 +4827,9 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       createdAt:
-                        description: |-
-                          createdAt is when the row was inserted: a timestamp. Without this column, event ages
-                          are unknown and retry.maxAgeSeconds does not apply.
+                        description: 'createdAt is when the row was inserted: a timestamp.
+                          Without this column, event ages are unknown and retry.maxAgeSeconds
+                          does not apply.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -4880,9 +4853,8 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       failedAt:
-                        description: |-
-                          failedAt is when the event became FAILED: a timestamp. Without this column, the time
-                          is stored in nextAttemptAt.
+                        description: 'failedAt is when the event became FAILED: a
+                          timestamp. Without this column, the time is stored in nextAttemptAt.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -4893,9 +4865,9 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       generation:
-                        description: |-
-                          generation counts the row's claims: bigint. Only for claims in rows, which need at
-                          least one of generation and claimToken.
+                        description: 'generation counts the row''s claims: bigint.
+                          Only for claims in rows, which need at least one of generation
+                          and claimToken.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -4955,9 +4927,8 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       leaseUntil:
-                        description: |-
-                          leaseUntil is when the claim expires: a timestamp. Required with claims in rows, and not
-                          used otherwise.
+                        description: 'leaseUntil is when the claim expires: a timestamp.
+                          Required with claims in rows, and not used otherwise.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -4968,9 +4939,8 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       nextAttemptAt:
-                        description: |-
-                          nextAttemptAt is when a waiting row is due: a timestamp. With claims by shard, only
-                          relays set it.
+                        description: 'nextAttemptAt is when a waiting row is due:
+                          a timestamp. With claims by shard, only relays set it.'
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -4982,9 +4952,9 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       partitionKey:
-                        description: |-
-                          partitionKey is the column that the table is partitioned by, which is therefore part of
-                          its unique keys: any sortable type except an enum.
+                        description: 'partitionKey is the column that the table is
+                          partitioned by, which is therefore part of its unique keys:
+                          any sortable type except an enum.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -5020,9 +4990,9 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       sentAt:
-                        description: |-
-                          sentAt marks a published row: a timestamp, or a boolean that becomes true. Without
-                          this column, the time is stored in nextAttemptAt.
+                        description: 'sentAt marks a published row: a timestamp, or
+                          a boolean that becomes true. Without this column, the time
+                          is stored in nextAttemptAt.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -5033,10 +5003,11 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       sequence:
-                        description: |-
-                          sequence defines the order in ordering mode Key and with claims by shard. It must be a NOT
-                          NULL bigint or integer that increases with every insert, from an ascending sequence with
-                          CACHE 1 that all partitions share. Without this column, a numeric id is used.
+                        description: sequence defines the order in ordering mode Key
+                          and with claims by shard. It must be a NOT NULL bigint or
+                          integer that increases with every insert, from an ascending
+                          sequence with CACHE 1 that all partitions share. Without
+                          this column, a numeric id is used.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -5047,9 +5018,9 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       status:
-                        description: |-
-                          status is the row's state: text, an integer, a boolean or an enum. An empty name selects
-                          claims by shard with any preset, and is the only value that Queue allows.
+                        description: 'status is the row''s state: text, an integer,
+                          a boolean or an enum. An empty name selects claims by shard
+                          with any preset, and is the only value that Queue allows.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -5072,14 +5043,13 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                     type: object
                   filter:
-                    description: |-
-                      filter selects the rows to publish. Relays neither read nor change the others. Default:
-                      all rows.
+                    description: 'filter selects the rows to publish. Relays neither
+                      read nor change the others. Default: all rows.'
                     properties:
                       column:
-                        description: |-
-                          column is the column to compare: text, uuid, an integer, a boolean or an enum. It cannot
-                          be one that relays write.
+                        description: 'column is the column to compare: text, uuid,
+                          an integer, a boolean or an enum. It cannot be one that
+                          relays write.'
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -5091,9 +5061,9 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       values:
-                        description: |-
-                          values are the values to match, written as text. They are part of the relays' indexes, so
-                          run relayfleet schema apply when you change them.
+                        description: values are the values to match, written as text.
+                          They are part of the relays' indexes, so run relayfleet
+                          schema apply when you change them.
                         items:
                           maxLength: 512
                           pattern: ^[^\x00]*$
@@ -5150,10 +5120,11 @@ spec:
                     x-kubernetes-list-type: map
                   preset:
                     default: Queue
-                    description: |-
-                      preset is the table layout that the other mapping fields override. Queue has no status
-                      column and uses claims by shard, where each key belongs to one relay. The other presets
-                      use claims in rows unless columns.status is empty. Default: Queue.
+                    description: 'preset is the table layout that the other mapping
+                      fields override. Queue has no status column and uses claims
+                      by shard, where each key belongs to one relay. The other presets
+                      use claims in rows unless columns.status is empty. Default:
+                      Queue.'
                     enum:
                     - Relayfleet
                     - Lab
@@ -5163,14 +5134,13 @@ spec:
                     - Queue
                     type: string
                   statuses:
-                    description: |-
-                      statuses overrides the preset's status values, written as text. The four values must
-                      differ. Only for claims in rows. Default: from the preset.
+                    description: 'statuses overrides the preset''s status values,
+                      written as text. The four values must differ. Only for claims
+                      in rows. Default: from the preset.'
                     properties:
                       failed:
-                        description: |-
-                          failed marks a row that is no longer retried. If empty, permanent errors are retried
-                          at the maximum backoff.
+                        description: failed marks a row that is no longer retried.
+                          If empty, permanent errors are retried at the maximum backoff.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -5219,29 +5189,28 @@ spec:
                     type: object
                 type: object
               maxBytesInFlight:
-                description: |-
-                  maxBytesInFlight limits the bytes of payloads, keys and headers that a relay holds. Each
-                  of its four batches gets a quarter, or a single larger row. A relay needs about three
-                  times this much memory plus 64 MiB, and more with schemaRegistry, so the default memory
-                  limit supports up to 134217728. Default: 33554432.
+                description: 'maxBytesInFlight limits the bytes of payloads, keys
+                  and headers that a relay holds. Each of its four batches gets a
+                  quarter, or a single larger row. A relay needs about three times
+                  this much memory plus 64 MiB, and more with schemaRegistry, so the
+                  default memory limit supports up to 134217728. Default: 33554432.'
                 format: int64
                 maximum: 1073741824
                 minimum: 1048576
                 type: integer
               maxClaimSeconds:
-                description: |-
-                  maxClaimSeconds limits how long a claim is renewed during slow sends. After that, the
-                  sends are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
-                  four times leaseDurationSeconds.
+                description: 'maxClaimSeconds limits how long a claim is renewed during
+                  slow sends. After that, the sends are canceled and the claim expires.
+                  Must be at least leaseDurationSeconds. Default: four times leaseDurationSeconds.'
                 format: int32
                 maximum: 7200
                 minimum: 5
                 type: integer
               maxEventsPerSecond:
-                description: |-
-                  maxEventsPerSecond is the rate limit of the whole fleet, whatever its size. Excess events
-                  wait in the table, and do not cause a scale-up. Cannot be combined with database.pooling
-                  Transaction. Default: no limit.
+                description: 'maxEventsPerSecond is the rate limit of the whole fleet,
+                  whatever its size. Excess events wait in the table, and do not cause
+                  a scale-up. Cannot be combined with database.pooling Transaction.
+                  Default: no limit.'
                 format: int32
                 maximum: 10000000
                 minimum: 1
@@ -5251,9 +5220,8 @@ spec:
                   connections to the relays.
                 properties:
                   metricsNamespace:
-                    description: |-
-                      metricsNamespace is the namespace whose pods may read metrics. Requires mode Create.
-                      Default: monitoring.
+                    description: 'metricsNamespace is the namespace whose pods may
+                      read metrics. Requires mode Create. Default: monitoring.'
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -5262,9 +5230,9 @@ spec:
                         digits and ''-'''
                       rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                   mode:
-                    description: |-
-                      mode is None or Create. With Create, only the operator can read reports, and only
-                      pods in metricsNamespace can read metrics. Egress is not restricted. Default: None.
+                    description: 'mode is None or Create. With Create, only the operator
+                      can read reports, and only pods in metricsNamespace can read
+                      metrics. Egress is not restricted. Default: None.'
                     enum:
                     - None
                     - Create
@@ -5275,24 +5243,24 @@ spec:
                     or leave it out'
                   rule: (has(self.mode) && self.mode == 'Create') || !has(self.metricsNamespace)
               ordering:
-                description: |-
-                  ordering configures the order in which events are published. Default: by key; any order
-                  with claims in rows.
+                description: 'ordering configures the order in which events are published.
+                  Default: by key; any order with claims in rows.'
                 properties:
                   mode:
-                    description: |-
-                      mode is None (any order) or Key (an event is never published before an earlier one with
-                      the same key). Key requires a key column. Default: Key with claims by shard and a key
-                      column, otherwise None.
+                    description: 'mode is None (any order) or Key (an event is never
+                      published before an earlier one with the same key). Key requires
+                      a key column. Default: Key with claims by shard and a key column,
+                      otherwise None.'
                     enum:
                     - None
                     - Key
                     type: string
                   onFailed:
-                    description: |-
-                      onFailed decides what a FAILED event does to later events with the same key. Halt blocks
-                      them, and Skip publishes them once the failure is recorded. In a table without a FAILED
-                      status, the event is retried and always blocks them. Requires mode Key. Default: Halt.
+                    description: 'onFailed decides what a FAILED event does to later
+                      events with the same key. Halt blocks them, and Skip publishes
+                      them once the failure is recorded. In a table without a FAILED
+                      status, the event is retried and always blocks them. Requires
+                      mode Key. Default: Halt.'
                     enum:
                     - Halt
                     - Skip
@@ -5306,9 +5274,8 @@ spec:
                       description: AnnotationValue is the value of an annotation.
                       maxLength: 4096
                       type: string
-                    description: |-
-                      annotations are added to the pods. The prefix relayfleet.io/ is reserved, and AppArmor and
-                      seccomp annotations are not allowed.
+                    description: annotations are added to the pods. The prefix relayfleet.io/
+                      is reserved, and AppArmor and seccomp annotations are not allowed.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -5322,9 +5289,8 @@ spec:
                         and seccomp profiles: leave these annotations out'
                       rule: self.all(k, !k.contains('apparmor.security.') && !k.contains('seccomp.security.'))
                   env:
-                    description: |-
-                      env adds environment variables to the relay container. Only variables that cannot
-                      redirect its connections are allowed.
+                    description: env adds environment variables to the relay container.
+                      Only variables that cannot redirect its connections are allowed.
                     items:
                       description: EnvironmentVariable is a variable of the relay
                         container.
@@ -5353,9 +5319,8 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   imagePullSecrets:
-                    description: |-
-                      imagePullSecrets are used to pull the image, in addition to the installation's pull
-                      secrets.
+                    description: imagePullSecrets are used to pull the image, in addition
+                      to the installation's pull secrets.
                     items:
                       description: ObjectReference names an object of the same namespace.
                       properties:
@@ -5385,9 +5350,8 @@ spec:
                       - message: 'write the value of a label: letters, digits, ''-'',
                           ''_'' and ''.'''
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
-                    description: |-
-                      labels are added to the pods. The prefixes app.kubernetes.io/ and relayfleet.io/ are
-                      reserved, as is pod-template-hash.
+                    description: labels are added to the pods. The prefixes app.kubernetes.io/
+                      and relayfleet.io/ are reserved, as is pod-template-hash.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -5399,9 +5363,8 @@ spec:
                       rule: self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/')
                         && k != 'pod-template-hash')
                   resources:
-                    description: |-
-                      resources are the relay container's requests and limits, in quantities such as 500m,
-                      0.5, 2 or 1Gi.
+                    description: resources are the relay container's requests and
+                      limits, in quantities such as 500m, 0.5, 2 or 1Gi.
                     properties:
                       limits:
                         additionalProperties:
@@ -5416,9 +5379,8 @@ spec:
                             - []
                           pattern: ^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$
                           x-kubernetes-preserve-unknown-fields: true
-                        description: |-
-                          limits are the container's resource limits. Default: 512Mi memory, unless requests
-                          sets memory.
+                        description: 'limits are the container''s resource limits.
+                          Default: 512Mi memory, unless requests sets memory.'
                         maxProperties: 5
                         type: object
                       requests:
@@ -5434,16 +5396,16 @@ spec:
                             - []
                           pattern: ^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$
                           x-kubernetes-preserve-unknown-fields: true
-                        description: |-
-                          requests are the container's resource requests. Default: 100m CPU and 128Mi memory, except
-                          for a resource that is set in limits.
+                        description: 'requests are the container''s resource requests.
+                          Default: 100m CPU and 128Mi memory, except for a resource
+                          that is set in limits.'
                         maxProperties: 5
                         type: object
                     type: object
                   scheduling:
-                    description: |-
-                      scheduling restricts the nodes that run the pods. Pods are spread over zones and
-                      nodes where possible. Default: any Linux node.
+                    description: 'scheduling restricts the nodes that run the pods.
+                      Pods are spread over zones and nodes where possible. Default:
+                      any Linux node.'
                     properties:
                       nodeSelector:
                         additionalProperties:
@@ -5500,9 +5462,9 @@ spec:
                               - Exists
                               type: string
                             tolerationSeconds:
-                              description: |-
-                                tolerationSeconds is how long a pod stays on a tainted node. Requires effect
-                                NoExecute. Default: forever.
+                              description: 'tolerationSeconds is how long a pod stays
+                                on a tainted node. Requires effect NoExecute. Default:
+                                forever.'
                               format: int64
                               maximum: 86400
                               minimum: 0
@@ -5538,9 +5500,8 @@ spec:
                 description: podMonitor configures a PodMonitor for the relays' metrics.
                 properties:
                   intervalSeconds:
-                    description: |-
-                      intervalSeconds is the scrape interval. Requires mode Create. Default: Prometheus'
-                      global interval.
+                    description: 'intervalSeconds is the scrape interval. Requires
+                      mode Create. Default: Prometheus'' global interval.'
                     format: int32
                     maximum: 3600
                     minimum: 5
@@ -5554,9 +5515,8 @@ spec:
                       - message: 'write the value of a label: letters, digits, ''-'',
                           ''_'' and ''.'''
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
-                    description: |-
-                      labels are added to the PodMonitor, for example to match a podMonitorSelector.
-                      Requires mode Create.
+                    description: labels are added to the PodMonitor, for example to
+                      match a podMonitorSelector. Requires mode Create.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -5567,9 +5527,8 @@ spec:
                         reserved for the operator: choose other names'
                       rule: self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/'))
                   mode:
-                    description: |-
-                      mode is None or Create. Create requires the Prometheus operator's CRDs. Default:
-                      None.
+                    description: 'mode is None or Create. Create requires the Prometheus
+                      operator''s CRDs. Default: None.'
                     enum:
                     - None
                     - Create
@@ -5581,19 +5540,19 @@ spec:
                   rule: (has(self.mode) && self.mode == 'Create') || (!has(self.intervalSeconds)
                     && !has(self.labels))
               priority:
-                description: |-
-                  priority publishes events with a higher priority first. It cannot be combined with
-                  ordering mode Key or claims by shard. Default: rows are claimed by due time.
+                description: 'priority publishes events with a higher priority first.
+                  It cannot be combined with ordering mode Key or claims by shard.
+                  Default: rows are claimed by due time.'
                 properties:
                   enabled:
-                    description: |-
-                      enabled turns priorities on, for claims in rows only. Requires mapping.columns.priority,
-                      which the Lab, Token and Debezium presets do not map. Default: false.
+                    description: 'enabled turns priorities on, for claims in rows
+                      only. Requires mapping.columns.priority, which the Lab, Token
+                      and Debezium presets do not map. Default: false.'
                     type: boolean
                   oldestPercent:
-                    description: |-
-                      oldestPercent is the share of each claim reserved for the rows that have been due
-                      longest, regardless of priority. Requires enabled. Default: 10.
+                    description: 'oldestPercent is the share of each claim reserved
+                      for the rows that have been due longest, regardless of priority.
+                      Requires enabled. Default: 10.'
                     format: int32
                     maximum: 50
                     minimum: 1
@@ -5603,32 +5562,33 @@ spec:
                 - message: 'oldestPercent is only for enabled: true'
                   rule: '!has(self.oldestPercent) || (has(self.enabled) && self.enabled)'
               provision:
-                description: |-
-                  provision runs a Job that creates the table and the topic, and never drops anything. It
-                  runs before the relays start, before a change that needs new objects, and when relays find
-                  the table or topic missing. The Provisioned condition reports the result. Default: nothing
-                  is created.
+                description: 'provision runs a Job that creates the table and the
+                  topic, and never drops anything. It runs before the relays start,
+                  before a change that needs new objects, and when relays find the
+                  table or topic missing. The Provisioned condition reports the result.
+                  Default: nothing is created.'
                 properties:
                   table:
-                    description: |-
-                      table runs "relayfleet schema apply" for this spec, which creates the preset's table or
-                      adds missing columns, indexes, the trigger, the journal and grants for the relays' role.
-                      Set it to {} for the defaults. Default: the table is left alone.
+                    description: 'table runs "relayfleet schema apply" for this spec,
+                      which creates the preset''s table or adds missing columns, indexes,
+                      the trigger, the journal and grants for the relays'' role. Set
+                      it to {} for the defaults. Default: the table is left alone.'
                     properties:
                       existingRows:
-                        description: |-
-                          existingRows decides what happens to existing rows when relays first claim a table by
-                          shard. Publish sends them, and Skip marks them as published. Default: if the rows may have
-                          been published already, the table is left alone and the fleet waits.
+                        description: 'existingRows decides what happens to existing
+                          rows when relays first claim a table by shard. Publish sends
+                          them, and Skip marks them as published. Default: if the
+                          rows may have been published already, the table is left
+                          alone and the fleet waits.'
                         enum:
                         - Publish
                         - Skip
                         type: string
                       ownerURIFrom:
-                        description: |-
-                          ownerURIFrom selects the connection URI of the table's owner, which is used with
-                          database.tls.mode and caFrom. Only the Job mounts it, so relays never see it. Default: the
-                          relays' login, which then owns the table.
+                        description: 'ownerURIFrom selects the connection URI of the
+                          table''s owner, which is used with database.tls.mode and
+                          caFrom. Only the Job mounts it, so relays never see it.
+                          Default: the relays'' login, which then owns the table.'
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
@@ -5661,9 +5621,9 @@ spec:
                         - secretKeyRef
                         type: object
                       payload:
-                        description: |-
-                          payload is the type of the payload column in a new table: JSON (keeps a document byte
-                          for byte), JSONB, Text or Bytea. Default: JSON.
+                        description: 'payload is the type of the payload column in
+                          a new table: JSON (keeps a document byte for byte), JSONB,
+                          Text or Bytea. Default: JSON.'
                         enum:
                         - JSON
                         - JSONB
@@ -5672,10 +5632,10 @@ spec:
                         type: string
                     type: object
                   topic:
-                    description: |-
-                      topic creates spec.topic with the fleet's own login, which needs the Create permission. An
-                      existing topic is never changed. Set it to {} for the defaults. Default: no topic is
-                      created.
+                    description: 'topic creates spec.topic with the fleet''s own login,
+                      which needs the Create permission. An existing topic is never
+                      changed. Set it to {} for the defaults. Default: no topic is
+                      created.'
                     properties:
                       partitions:
                         description: 'partitions is the partition count of a new topic.
@@ -5694,43 +5654,43 @@ spec:
                     type: object
                 type: object
               replicas:
-                description: |-
-                  replicas is the number of relays in scaling mode Manual, where it must be at least 1. Both
-                  kubectl scale and a HorizontalPodAutoscaler write this field. In mode Auto it is ignored,
-                  and the status says so. With claims by shard, at most 32 relays run. Default: the current
-                  size.
+                description: 'replicas is the number of relays in scaling mode Manual,
+                  where it must be at least 1. Both kubectl scale and a HorizontalPodAutoscaler
+                  write this field. In mode Auto it is ignored, and the status says
+                  so. With claims by shard, at most 32 relays run. Default: the current
+                  size.'
                 format: int32
                 maximum: 100
                 minimum: 0
                 type: integer
               retention:
-                description: |-
-                  retention configures the deletion of published rows. Default: deleted at once; kept with
-                  claims in rows.
+                description: 'retention configures the deletion of published rows.
+                  Default: deleted at once; kept with claims in rows.'
                 properties:
                   policy:
-                    description: |-
-                      policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs the
-                      DELETE privilege and an index. FAILED rows are never deleted. With claims by shard, kept
-                      rows are marked in the sentAt column. Default: Delete; Keep with claims in rows.
+                    description: 'policy is Keep or Delete. Delete removes published
+                      rows after sentSeconds, and needs the DELETE privilege and an
+                      index. FAILED rows are never deleted. With claims by shard,
+                      kept rows are marked in the sentAt column. Default: Delete;
+                      Keep with claims in rows.'
                     enum:
                     - Keep
                     - Delete
                     type: string
                   sentSeconds:
-                    description: |-
-                      sentSeconds is how long a row is kept after it is published. Requires policy Delete.
-                      Default: deleted at once; 604800 with claims in rows.
+                    description: 'sentSeconds is how long a row is kept after it is
+                      published. Requires policy Delete. Default: deleted at once;
+                      604800 with claims in rows.'
                     format: int32
                     maximum: 31536000
                     minimum: 60
                     type: integer
                   statuses:
-                    description: |-
-                      statuses lists the status values whose rows may be deleted, which cannot include ready,
-                      inProgress or failed. Requires policy Delete and claims in rows. With the StatusCodes
-                      preset, Delete needs this list, because SENT rows have not been consumed yet. Default: the
-                      SENT status.
+                    description: 'statuses lists the status values whose rows may
+                      be deleted, which cannot include ready, inProgress or failed.
+                      Requires policy Delete and claims in rows. With the StatusCodes
+                      preset, Delete needs this list, because SENT rows have not been
+                      consumed yet. Default: the SENT status.'
                     items:
                       maxLength: 63
                       minLength: 1
@@ -5744,38 +5704,35 @@ spec:
                     x-kubernetes-list-type: set
                 type: object
               retry:
-                description: |-
-                  retry configures retries of events that the broker rejects. An outage of the broker or the
-                  database does not use up attempts.
+                description: retry configures retries of events that the broker rejects.
+                  An outage of the broker or the database does not use up attempts.
                 properties:
                   backoffSeconds:
-                    description: |-
-                      backoffSeconds is the delay after the first rejection. It doubles with each attempt.
-                      Default: 5.
+                    description: 'backoffSeconds is the delay after the first rejection.
+                      It doubles with each attempt. Default: 5.'
                     format: int32
                     maximum: 86400
                     minimum: 1
                     type: integer
                   maxAgeSeconds:
-                    description: |-
-                      maxAgeSeconds is how old an event must be to become FAILED, in addition to reaching
-                      maxAttempts. With 0, only attempts count. Default: 86400.
+                    description: 'maxAgeSeconds is how old an event must be to become
+                      FAILED, in addition to reaching maxAttempts. With 0, only attempts
+                      count. Default: 86400.'
                     format: int32
                     maximum: 31536000
                     minimum: 0
                     type: integer
                   maxAttempts:
-                    description: |-
-                      maxAttempts is the number of attempts after which an event can become FAILED. See
-                      also maxAgeSeconds. Default: 10.
+                    description: 'maxAttempts is the number of attempts after which
+                      an event can become FAILED. See also maxAgeSeconds. Default:
+                      10.'
                     format: int32
                     maximum: 1000
                     minimum: 1
                     type: integer
                   maxBackoffSeconds:
-                    description: |-
-                      maxBackoffSeconds caps the delay. Must be at least backoffSeconds. Default: 300, or
-                      backoffSeconds if that is larger.
+                    description: 'maxBackoffSeconds caps the delay. Must be at least
+                      backoffSeconds. Default: 300, or backoffSeconds if that is larger.'
                     format: int32
                     maximum: 86400
                     minimum: 1
@@ -5787,96 +5744,92 @@ spec:
                   rule: '!has(self.maxBackoffSeconds) || self.maxBackoffSeconds >=
                     (has(self.backoffSeconds) ? self.backoffSeconds : 5)'
               scaling:
-                description: |-
-                  scaling configures how the number of relays follows the backlog. Changes to mode,
-                  minReplicas and maxReplicas apply immediately, and the others when the relays next report.
+                description: scaling configures how the number of relays follows the
+                  backlog. Changes to mode, minReplicas and maxReplicas apply immediately,
+                  and the others when the relays next report.
                 properties:
                   catchUpSeconds:
-                    description: |-
-                      catchUpSeconds is the time within which the fleet should clear a backlog. A shorter time
-                      needs more relays. Default: 300.
+                    description: 'catchUpSeconds is the time within which the fleet
+                      should clear a backlog. A shorter time needs more relays. Default:
+                      300.'
                     format: int32
                     maximum: 86400
                     minimum: 10
                     type: integer
                   cooldownSeconds:
-                    description: |-
-                      cooldownSeconds is the minimum time between two size changes in either direction.
-                      Default: 60.
+                    description: 'cooldownSeconds is the minimum time between two
+                      size changes in either direction. Default: 60.'
                     format: int32
                     maximum: 3600
                     minimum: 0
                     type: integer
                   maxDatabaseConnections:
-                    description: |-
-                      maxDatabaseConnections caps the number of relays by their database connections. Each relay
-                      counts as eight, and opens one more with wakeUp.mode Notify. Default: no limit.
+                    description: 'maxDatabaseConnections caps the number of relays
+                      by their database connections. Each relay counts as eight, and
+                      opens one more with wakeUp.mode Notify. Default: no limit.'
                     format: int32
                     maximum: 10000
                     minimum: 10
                     type: integer
                   maxReplicas:
-                    description: |-
-                      maxReplicas is the maximum number of relays in mode Auto. Must be at least
-                      minReplicas. With claims by shard, at most 32 relays run. Default: 10.
+                    description: 'maxReplicas is the maximum number of relays in mode
+                      Auto. Must be at least minReplicas. With claims by shard, at
+                      most 32 relays run. Default: 10.'
                     format: int32
                     maximum: 100
                     minimum: 1
                     type: integer
                   minReplicas:
-                    description: |-
-                      minReplicas is the minimum number of relays in mode Auto. With claims by shard, at
-                      most 32 relays run. Default: 1.
+                    description: 'minReplicas is the minimum number of relays in mode
+                      Auto. With claims by shard, at most 32 relays run. Default:
+                      1.'
                     format: int32
                     maximum: 100
                     minimum: 1
                     type: integer
                   mode:
-                    description: |-
-                      mode is Auto (the operator sets the size) or Manual (spec.replicas sets the size and
-                      the operator only recommends one). Default: Auto.
+                    description: 'mode is Auto (the operator sets the size) or Manual
+                      (spec.replicas sets the size and the operator only recommends
+                      one). Default: Auto.'
                     enum:
                     - Auto
                     - Manual
                     type: string
                   onIneffectiveScaleUp:
-                    description: |-
-                      onIneffectiveScaleUp is the action when added relays do not raise throughput. Revert
-                      removes them and Hold keeps them, and both block scale-ups for 30 minutes. Ignore
-                      continues to scale up. Default: Revert.
+                    description: 'onIneffectiveScaleUp is the action when added relays
+                      do not raise throughput. Revert removes them and Hold keeps
+                      them, and both block scale-ups for 30 minutes. Ignore continues
+                      to scale up. Default: Revert.'
                     enum:
                     - Revert
                     - Hold
                     - Ignore
                     type: string
                   scaleDownWindowSeconds:
-                    description: |-
-                      scaleDownWindowSeconds is how long fewer relays must be sufficient before a
-                      scale-down. Default: 300.
+                    description: 'scaleDownWindowSeconds is how long fewer relays
+                      must be sufficient before a scale-down. Default: 300.'
                     format: int32
                     maximum: 3600
                     minimum: 10
                     type: integer
                   scaleUpWindowSeconds:
-                    description: |-
-                      scaleUpWindowSeconds is how long the backlog age must exceed the target before a
-                      scale-up. Default: 30.
+                    description: 'scaleUpWindowSeconds is how long the backlog age
+                      must exceed the target before a scale-up. Default: 30.'
                     format: int32
                     maximum: 3600
                     minimum: 0
                     type: integer
                   targetBacklogAgeSeconds:
-                    description: |-
-                      targetBacklogAgeSeconds is how long the oldest claimable row may be due before the
-                      fleet scales up. Default: 30.
+                    description: 'targetBacklogAgeSeconds is the backlog age above
+                      which the fleet scales up. The backlog age is how long the oldest
+                      event that can be published has been due. Default: 30.'
                     format: int32
                     maximum: 86400
                     minimum: 1
                     type: integer
                   utilizationPercent:
-                    description: |-
-                      utilizationPercent is the target load of a relay, relative to its measured
-                      throughput. Default: 80.
+                    description: 'utilizationPercent is the target load of a relay,
+                      relative to its measured throughput. Default: 80.'
                     format: int32
                     maximum: 100
                     minimum: 10
@@ -5888,15 +5841,14 @@ spec:
                   rule: '(has(self.minReplicas) ? self.minReplicas : 1) <= (has(self.maxReplicas)
                     ? self.maxReplicas : 10)'
               schemaRegistry:
-                description: |-
-                  schemaRegistry enables Confluent's wire format for values. Depending on the registered
-                  schema, relays encode JSON as Avro, validate it against a JSON Schema, or frame Protobuf.
-                  They never register a schema. Default: payloads are sent unchanged.
+                description: 'schemaRegistry enables Confluent''s wire format for
+                  values. Depending on the registered schema, relays encode JSON as
+                  Avro, validate it against a JSON Schema, or frame Protobuf. They
+                  never register a schema. Default: payloads are sent unchanged.'
                 properties:
                   authentication:
-                    description: |-
-                      authentication configures basic or bearer authentication. Requires https, except on
-                      loopback. Default: none.
+                    description: 'authentication configures basic or bearer authentication.
+                      Requires https, except on loopback. Default: none.'
                     properties:
                       passwordFrom:
                         description: passwordFrom selects the password for basic authentication.
@@ -6013,10 +5965,10 @@ spec:
                         || has(self.passwordFrom)) : has(self.passwordFrom) && has(self.username)
                         != has(self.usernameFrom)'
                   avroInput:
-                    description: |-
-                      avroInput is what the application writes for an Avro subject: JSON, which relays encode,
-                      or Binary, which they check and frame. Binary requires versions, because encoded Avro does
-                      not identify its schema. Default: JSON.
+                    description: 'avroInput is what the application writes for an
+                      Avro subject: JSON, which relays encode, or Binary, which they
+                      check and frame. Binary requires versions, because encoded Avro
+                      does not identify its schema. Default: JSON.'
                     enum:
                     - JSON
                     - Binary
@@ -6029,9 +5981,8 @@ spec:
                         service.
                       properties:
                         name:
-                          description: |-
-                            name is the header name. Accept, Connection, Content-*, Host and Transfer-Encoding are
-                            reserved.
+                          description: name is the header name. Accept, Connection,
+                            Content-*, Host and Transfer-Encoding are reserved.
                           maxLength: 100
                           minLength: 1
                           type: string
@@ -6048,9 +5999,8 @@ spec:
                           pattern: ^[ -~]+$
                           type: string
                         valueFrom:
-                          description: |-
-                            valueFrom selects the value, as an alternative to value. Requires https, except on
-                            loopback.
+                          description: valueFrom selects the value, as an alternative
+                            to value. Requires https, except on loopback.
                           properties:
                             secretKeyRef:
                               description: secretKeyRef selects a key of a Secret.
@@ -6100,10 +6050,10 @@ spec:
                       rule: self.all(h, self.exists_one(other, other.name.lowerAscii()
                         == h.name.lowerAscii()))
                   recordNameFrom:
-                    description: |-
-                      recordNameFrom provides the record's name. It also selects the branch of a top-level
-                      Avro union, and the message of a Protobuf file. Required with the strategies Record
-                      and TopicRecord.
+                    description: recordNameFrom provides the record's name. It also
+                      selects the branch of a top-level Avro union, and the message
+                      of a Protobuf file. Required with the strategies Record and
+                      TopicRecord.
                     properties:
                       column:
                         description: 'column is the column to read it from: text,
@@ -6134,23 +6084,21 @@ spec:
                       rule: '[has(self.column), has(self.header), has(self.value)].exists_one(isSet,
                         isSet)'
                   subjectStrategy:
-                    description: |-
-                      subjectStrategy chooses an event's subject: TOPIC-value with Topic, the record name with
-                      Record, and TOPIC-NAME with TopicRecord. Default: Topic.
+                    description: 'subjectStrategy chooses an event''s subject: TOPIC-value
+                      with Topic, the record name with Record, and TOPIC-NAME with
+                      TopicRecord. Default: Topic.'
                     enum:
                     - Topic
                     - Record
                     - TopicRecord
                     type: string
                   tls:
-                    description: |-
-                      tls configures TLS for an https URL. Default: the image's CA bundle, and no client
-                      certificate.
+                    description: 'tls configures TLS for an https URL. Default: the
+                      image''s CA bundle, and no client certificate.'
                     properties:
                       caFrom:
-                        description: |-
-                          caFrom selects the trusted CA certificates, in PEM format. Default: the image's CA
-                          bundle.
+                        description: 'caFrom selects the trusted CA certificates,
+                          in PEM format. Default: the image''s CA bundle.'
                         properties:
                           configMapKeyRef:
                             description: configMapKeyRef selects a key of a ConfigMap.
@@ -6261,9 +6209,8 @@ spec:
                         type: object
                     type: object
                   url:
-                    description: |-
-                      url is the registry's address. It may have a path, such as Apicurio's
-                      /apis/ccompat/v7.
+                    description: url is the registry's address. It may have a path,
+                      such as Apicurio's /apis/ccompat/v7.
                     maxLength: 500
                     minLength: 1
                     type: string
@@ -6276,9 +6223,8 @@ spec:
                     additionalProperties:
                       format: int32
                       type: integer
-                    description: |-
-                      versions pins subjects to schema versions, which start at 1. Default: the latest version
-                      of each subject.
+                    description: 'versions pins subjects to schema versions, which
+                      start at 1. Default: the latest version of each subject.'
                     maxProperties: 50
                     type: object
                     x-kubernetes-validations:
@@ -6311,9 +6257,9 @@ spec:
                   rule: self.?avroInput.orValue('JSON') != 'Binary' || has(self.versions)
                     && size(self.versions) > 0
               serviceAccount:
-                description: |-
-                  serviceAccount binds the fleet's service account, NAME-relay, to a cloud role. Not allowed
-                  if the operator runs with --forbid-cloud-roles. Default: no role.
+                description: 'serviceAccount binds the fleet''s service account, NAME-relay,
+                  to a cloud role. Not allowed if the operator runs with --forbid-cloud-roles.
+                  Default: no role.'
                 properties:
                   aws:
                     description: aws annotates the account for IRSA. EKS Pod Identity
@@ -6335,15 +6281,15 @@ spec:
                 - message: 'write a provider: aws'
                   rule: has(self.aws)
               suspend:
-                description: |-
-                  suspend stops all relays. They release their claims, and nothing is published until you
-                  set it back to false. Default: false.
+                description: 'suspend stops all relays. They release their claims,
+                  and nothing is published until you set it back to false. Default:
+                  false.'
                 type: boolean
               table:
-                description: |-
-                  table is the outbox table, as "schema.table", or as "table" in the schema public. Each
-                  part can have up to 63 lower-case letters, digits and underscores. Set either table or
-                  tableRef. Drain the old table before you change this, because unpublished rows are left
+                description: table is the outbox table, as "schema.table", or as "table"
+                  in the schema public. Each part can have up to 63 lower-case letters,
+                  digits and underscores. Set either table or tableRef. Drain the
+                  old table before you change this, because unpublished rows are left
                   behind.
                 maxLength: 127
                 minLength: 1
@@ -6353,9 +6299,8 @@ spec:
                     and '_', each at most 63 long; any other name goes into tableRef
                   rule: self.matches('^([a-z_][a-z0-9_]{0,62}[.])?[a-z_][a-z0-9_]{0,62}$')
               tableRef:
-                description: |-
-                  tableRef names a table whose name has upper-case or special characters. Set either table
-                  or tableRef.
+                description: tableRef names a table whose name has upper-case or special
+                  characters. Set either table or tableRef.
                 properties:
                   name:
                     description: name is the unquoted table name.
@@ -6386,10 +6331,10 @@ spec:
                 - schema
                 type: object
               topic:
-                description: |-
-                  topic is the topic for rows that do not specify their own. It can contain letters, digits,
-                  dots, underscores and hyphens, and is required unless topicFrom.template or the Debezium
-                  preset gives every row a topic.
+                description: topic is the topic for rows that do not specify their
+                  own. It can contain letters, digits, dots, underscores and hyphens,
+                  and is required unless topicFrom.template or the Debezium preset
+                  gives every row a topic.
                 maxLength: 249
                 minLength: 1
                 type: string
@@ -6403,9 +6348,8 @@ spec:
                   the mapping''s topic column.'
                 properties:
                   column:
-                    description: |-
-                      column is the column with the topic. Rows with NULL go to spec.topic. Set this or
-                      template.
+                    description: column is the column with the topic. Rows with NULL
+                      go to spec.topic. Set this or template.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -6417,9 +6361,9 @@ spec:
                         it'
                       rule: '!self.contains(''\u0000'')'
                   template:
-                    description: |-
-                      template is a topic name in which each {column} is replaced by the row's value. A template
-                      without placeholders sends all rows to one topic. Set this or column.
+                    description: template is a topic name in which each {column} is
+                      replaced by the row's value. A template without placeholders
+                      sends all rows to one topic. Set this or column.
                     maxLength: 249
                     minLength: 1
                     type: string
@@ -6440,14 +6384,13 @@ spec:
                   OpenTelemetry spans. Default: off.'
                 properties:
                   collector:
-                    description: |-
-                      collector receives a span for each event with a sampled context, from its insert to
-                      the broker's acknowledgement. Default: no spans.
+                    description: 'collector receives a span for each event with a
+                      sampled context, from its insert to the broker''s acknowledgement.
+                      Default: no spans.'
                     properties:
                       authentication:
-                        description: |-
-                          authentication configures basic or bearer authentication. Requires https, except on
-                          loopback. Default: none.
+                        description: 'authentication configures basic or bearer authentication.
+                          Requires https, except on loopback. Default: none.'
                         properties:
                           passwordFrom:
                             description: passwordFrom selects the password for basic
@@ -6575,9 +6518,8 @@ spec:
                             HTTP service.
                           properties:
                             name:
-                              description: |-
-                                name is the header name. Accept, Connection, Content-*, Host and Transfer-Encoding are
-                                reserved.
+                              description: name is the header name. Accept, Connection,
+                                Content-*, Host and Transfer-Encoding are reserved.
                               maxLength: 100
                               minLength: 1
                               type: string
@@ -6594,9 +6536,8 @@ spec:
                               pattern: ^[ -~]+$
                               type: string
                             valueFrom:
-                              description: |-
-                                valueFrom selects the value, as an alternative to value. Requires https, except on
-                                loopback.
+                              description: valueFrom selects the value, as an alternative
+                                to value. Requires https, except on loopback.
                               properties:
                                 secretKeyRef:
                                   description: secretKeyRef selects a key of a Secret.
@@ -6646,14 +6587,12 @@ spec:
                           rule: self.all(h, self.exists_one(other, other.name.lowerAscii()
                             == h.name.lowerAscii()))
                       tls:
-                        description: |-
-                          tls configures TLS for an https URL. Default: the image's CA bundle, and no client
-                          certificate.
+                        description: 'tls configures TLS for an https URL. Default:
+                          the image''s CA bundle, and no client certificate.'
                         properties:
                           caFrom:
-                            description: |-
-                              caFrom selects the trusted CA certificates, in PEM format. Default: the image's CA
-                              bundle.
+                            description: 'caFrom selects the trusted CA certificates,
+                              in PEM format. Default: the image''s CA bundle.'
                             properties:
                               configMapKeyRef:
                                 description: configMapKeyRef selects a key of a ConfigMap.
@@ -6767,9 +6706,8 @@ spec:
                             type: object
                         type: object
                       url:
-                        description: |-
-                          url is the OTLP/HTTP endpoint, usually on port 4318. Relays append /v1/traces if it is
-                          missing.
+                        description: url is the OTLP/HTTP endpoint, usually on port
+                          4318. Relays append /v1/traces if it is missing.
                         maxLength: 500
                         minLength: 1
                         type: string
@@ -6796,10 +6734,11 @@ spec:
                       rule: '!has(self.headers) || !has(self.authentication) || self.headers.all(h,
                         h.name.lowerAscii() != ''authorization'')'
                   contextColumn:
-                    description: |-
-                      contextColumn is a text, json or jsonb column with the trace context, which relays send as
-                      headers. It can hold a W3C traceparent, a JSON object, or Java properties as in Debezium's
-                      tracingspancontext. Default: the context in the event's own headers.
+                    description: 'contextColumn is a text, json or jsonb column with
+                      the trace context, which relays send as headers. It can hold
+                      a W3C traceparent, a JSON object, or Java properties as in Debezium''s
+                      tracingspancontext. Default: the context in the event''s own
+                      headers.'
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -6819,9 +6758,8 @@ spec:
                   mode Auto.'
                 properties:
                   channel:
-                    description: |-
-                      channel is the NOTIFY channel of your insert trigger. Required with mode Notify, not
-                      allowed otherwise.
+                    description: channel is the NOTIFY channel of your insert trigger.
+                      Required with mode Notify, not allowed otherwise.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -6833,10 +6771,10 @@ spec:
                         it'
                       rule: '!self.contains(''\u0000'')'
                   mode:
-                    description: |-
-                      mode is Auto, Poll or Notify. Auto uses the relayfleet_wake trigger, and falls back to
-                      polling without it or with database.pooling Transaction. Notify listens to a trigger of
-                      your own, and cannot be combined with database.pooling Transaction. Default: Auto.
+                    description: 'mode is Auto, Poll or Notify. Auto uses the relayfleet_wake
+                      trigger, and falls back to polling without it or with database.pooling
+                      Transaction. Notify listens to a trigger of your own, and cannot
+                      be combined with database.pooling Transaction. Default: Auto.'
                     enum:
                     - Auto
                     - Poll
@@ -6911,33 +6849,32 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: |-
-              status is the observed state, in which a missing value means unknown rather than zero. The
-              operator updates it when a condition or the number of relays changes, when events become
-              blocked or are repaired, and when a number doubles or halves (at most every 30 s).
-              Otherwise it does so every ten minutes, so the numbers can be that old.
+            description: status is the observed state, in which a missing value means
+              unknown rather than zero. The operator updates it when a condition or
+              the number of relays changes, when events become blocked or are repaired,
+              and when a number doubles or halves (at most every 30 s). Otherwise
+              it does so every ten minutes, so the numbers can be that old.
             properties:
               backlog:
-                description: |-
-                  backlog is the newest backlog sample from any relay. While the BacklogKnown condition is
-                  not True, it is the last known sample and its ages are lower bounds.
+                description: backlog is the newest backlog sample from any relay.
+                  While the BacklogKnown condition is not True, it is the last known
+                  sample and its ages are lower bounds.
                 properties:
                   arrivalsPerMinute:
-                    description: |-
-                      arrivalsPerMinute is the insert rate between the last two samples, including
-                      rolled-back inserts.
+                    description: arrivalsPerMinute is the insert rate between the
+                      last two samples, including rolled-back inserts.
                     format: int64
                     type: integer
                   blocked:
-                    description: |-
-                      blocked is the number of rows, up to countLimit, that wait behind a FAILED or retrying
-                      event with the same key. They are not eligible. Absent unless the ordering mode is Key.
+                    description: blocked is the number of rows, up to countLimit,
+                      that wait behind a FAILED or retrying event with the same key.
+                      They are not eligible. Absent unless the ordering mode is Key.
                     format: int64
                     type: integer
                   blockedBy:
-                    description: |-
-                      blockedBy lists the primary keys of up to ten FAILED rows that block others. While
-                      blocked is below countLimit, those that block the most come first.
+                    description: blockedBy lists the primary keys of up to ten FAILED
+                      rows that block others. While blocked is below countLimit, those
+                      that block the most come first.
                     items:
                       maxLength: 200
                       type: string
@@ -6950,23 +6887,22 @@ spec:
                     format: int64
                     type: integer
                   eligible:
-                    description: |-
-                      eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
-                      excludes rows blocked by an earlier event of their key. With claims by shard it
-                      includes the events in flight.
+                    description: eligible is the number of claimable rows, up to countLimit.
+                      In ordering mode Key it excludes rows blocked by an earlier
+                      event of their key. With claims by shard it includes the events
+                      in flight.
                     format: int64
                     type: integer
                   estimatedRows:
-                    description: |-
-                      estimatedRows is a rounded estimate of eligible plus blocked rows, present only once their
-                      sum reaches countLimit. It comes from a sample of the table's pages, or from a count if
-                      the sample finds few rows and the backlog is below 100000.
+                    description: estimatedRows is a rounded estimate of eligible plus
+                      blocked rows, present only once their sum reaches countLimit.
+                      It comes from a sample of the table's pages, or from a count
+                      if the sample finds few rows and the backlog is below 100000.
                     format: int64
                     type: integer
                   expiredLeases:
-                    description: |-
-                      expiredLeases is the number of claimed rows whose lease has expired, up to
-                      countLimit. Absent with claims by shard.
+                    description: expiredLeases is the number of claimed rows whose
+                      lease has expired, up to countLimit. Absent with claims by shard.
                     format: int64
                     type: integer
                   failed:
@@ -6974,39 +6910,37 @@ spec:
                     format: int64
                     type: integer
                   inFlight:
-                    description: |-
-                      inFlight is the number of claimed rows, up to countLimit. Absent with claims by
-                      shard.
+                    description: inFlight is the number of claimed rows, up to countLimit.
+                      Absent with claims by shard.
                     format: int64
                     type: integer
                   oldestEligibleAgeSeconds:
-                    description: |-
-                      oldestEligibleAgeSeconds is how long the oldest claimable row has been due. Scaling
-                      is based on it.
+                    description: 'oldestEligibleAgeSeconds is the backlog age: how
+                      long the oldest event that can be published has been due. Scaling
+                      is based on it.'
                     format: int64
                     type: integer
                   oldestUnsentAgeSeconds:
-                    description: |-
-                      oldestUnsentAgeSeconds is the age of the oldest row that is neither SENT nor FAILED,
-                      including delayed retries.
+                    description: oldestUnsentAgeSeconds is the age of the oldest row
+                      that is neither SENT nor FAILED, including the blocked rows
+                      and delayed retries that the backlog age leaves out.
                     format: int64
                     type: integer
                   publishedPerMinute:
-                    description: |-
-                      publishedPerMinute is the number of events that the fleet published in the last
-                      minute. Above 16 relays it is extrapolated from a subset.
+                    description: publishedPerMinute is the number of events that the
+                      fleet published in the last minute. Above 16 relays it is extrapolated
+                      from a subset.
                     format: int64
                     type: integer
                   reclaimedPerMinute:
-                    description: |-
-                      reclaimedPerMinute is the number of rows claimed again after lease expiry in the
-                      last minute. Absent with claims by shard.
+                    description: reclaimedPerMinute is the number of rows claimed
+                      again after lease expiry in the last minute. Absent with claims
+                      by shard.
                     format: int64
                     type: integer
                   rejectedStalePerMinute:
-                    description: |-
-                      rejectedStalePerMinute is the number of outcomes rejected in the last minute because
-                      the relay had lost its claim.
+                    description: rejectedStalePerMinute is the number of outcomes
+                      rejected in the last minute because the relay had lost its claim.
                     format: int64
                     type: integer
                   sampledAt:
@@ -7027,31 +6961,32 @@ spec:
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -7082,21 +7017,22 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               eventsInDoubt:
-                description: |-
-                  eventsInDoubt is the exact number of events that may have been published twice despite
-                  ExactlyOnce, since the table's journal was created. It is updated within a minute, and the
-                  relays log the IDs. Absent with AtLeastOnce, and until a relay reports it.
+                description: eventsInDoubt is the exact number of events that may
+                  have been published twice despite ExactlyOnce, since the table's
+                  journal was created. It is updated within a minute, and the relays
+                  log the IDs. Absent with AtLeastOnce, and until a relay reports
+                  it.
                 format: int64
                 type: integer
               history:
-                description: |-
-                  history has the main figures from the status updates of the last hour, oldest first. Each
-                  entry is valid until the next. Beyond 64 entries, those closest together are thinned out.
+                description: history has the main figures from the status updates
+                  of the last hour, oldest first. Each entry is valid until the next.
+                  Beyond 64 entries, those closest together are thinned out.
                 items:
                   description: HistoryPoint is the state of a fleet at one time.
                   properties:
                     ageSeconds:
-                      description: ageSeconds is backlog.oldestEligibleAgeSeconds.
+                      description: ageSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds.
                         Absent while the backlog is unknown.
                       format: int64
                       type: integer
@@ -7124,9 +7060,9 @@ spec:
                 maxLength: 500
                 type: string
               lease:
-                description: |-
-                  lease shows the latencies that spec.leaseDurationSeconds must cover. Each is the
-                  worst of all relays over the last 5 to 10 minutes of activity.
+                description: lease shows the latencies that spec.leaseDurationSeconds
+                  must cover. Each is the worst of all relays over the last 5 to 10
+                  minutes of activity.
                 properties:
                   claimP99Milliseconds:
                     description: claimP99Milliseconds is the 99th percentile of the
@@ -7134,16 +7070,15 @@ spec:
                     format: int64
                     type: integer
                   pauseMaxMilliseconds:
-                    description: |-
-                      pauseMaxMilliseconds is the longest process stall: a freeze, CPU starvation, or CPU
-                      throttling within one second.
+                    description: 'pauseMaxMilliseconds is the longest process stall:
+                      a freeze, CPU starvation, or CPU throttling within one second.'
                     format: int64
                     type: integer
                   recoverySeconds:
-                    description: |-
-                      recoverySeconds is how long a crashed relay's rows wait for another relay, given the
-                      current lease and no older backlog. With claims by shard it applies to a frozen or
-                      disconnected relay; a crashed process frees its shards at once.
+                    description: recoverySeconds is how long a crashed relay's rows
+                      wait for another relay, given the current lease and no older
+                      backlog. With claims by shard it applies to a frozen or disconnected
+                      relay; a crashed process frees its shards at once.
                     format: int64
                     type: integer
                   sendP99Milliseconds:
@@ -7163,10 +7098,10 @@ spec:
                     type: integer
                 type: object
               limits:
-                description: |-
-                  limits lists the features that the table cannot support: attempts (attempts are
-                  unlimited), failed (permanent errors are retried at the maximum backoff), age
-                  (retry.maxAgeSeconds does not apply), token (see mapping.columns.claimToken).
+                description: 'limits lists the features that the table cannot support:
+                  attempts (attempts are unlimited), failed (permanent errors are
+                  retried at the maximum backoff), age (retry.maxAgeSeconds does not
+                  apply), token (see mapping.columns.claimToken).'
                 items:
                   enum:
                   - attempts
@@ -7178,9 +7113,8 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
               observedGeneration:
-                description: |-
-                  observedGeneration is the last reconciled generation, or -1 before the first
-                  reconcile.
+                description: observedGeneration is the last reconciled generation,
+                  or -1 before the first reconcile.
                 format: int64
                 type: integer
               provisionedFor:
@@ -7189,9 +7123,9 @@ spec:
                 maxLength: 64
                 type: string
               readyReplicas:
-                description: |-
-                  readyReplicas is the number of ready relay pods. A relay becomes ready once it has
-                  run a claim and reached the broker. It stays ready during an outage.
+                description: readyReplicas is the number of ready relay pods. A relay
+                  becomes ready once it has run a claim and reached the broker. It
+                  stays ready during an outage.
                 format: int32
                 type: integer
               replicas:
@@ -7202,11 +7136,11 @@ spec:
                 description: scaling is the latest scaling decision.
                 properties:
                   activeKeys:
-                    description: |-
-                      activeKeys is the number of keys that can be published in parallel in ordering mode
-                      Key. A row without a key counts as one key. A value above 100 is a lower bound. With
-                      claims by shard it is the number of shards that have eligible rows, in any ordering
-                      mode.
+                    description: activeKeys is the number of keys that can be published
+                      in parallel in ordering mode Key. A row without a key counts
+                      as one key. A value above 100 is a lower bound. With claims
+                      by shard it is the number of shards that have eligible rows,
+                      in any ordering mode.
                     format: int64
                     type: integer
                   baselineHasOutages:
@@ -7214,9 +7148,9 @@ spec:
                       have lowered baselinePerMinute.
                     type: boolean
                   baselinePerMinute:
-                    description: |-
-                      baselinePerMinute is the fleet's throughput in events before the last scale-up or revert.
-                      Absent once that change has been evaluated.
+                    description: baselinePerMinute is the fleet's throughput in events
+                      before the last scale-up or revert. Absent once that change
+                      has been evaluated.
                     format: int64
                     type: integer
                   desiredReplicas:
@@ -7264,8 +7198,8 @@ spec:
                         format: int32
                         type: integer
                       targetBacklogAgeSeconds:
-                        description: targetBacklogAgeSeconds is the age above which
-                          the fleet grows.
+                        description: targetBacklogAgeSeconds is the backlog age above
+                          which the fleet grows.
                         format: int32
                         type: integer
                       utilizationPercent:
@@ -7286,15 +7220,14 @@ spec:
                     - utilizationPercent
                     type: object
                   estimatedDrainSeconds:
-                    description: |-
-                      estimatedDrainSeconds is the time to clear the backlog at the current rates. Absent
-                      if unknown or if the backlog is not shrinking.
+                    description: estimatedDrainSeconds is the time to clear the backlog
+                      at the current rates. Absent if unknown or if the backlog is
+                      not shrinking.
                     format: int64
                     type: integer
                   historyCompleteAt:
-                    description: |-
-                      historyCompleteAt is when the operator will have enough history to scale down.
-                      Absent once it has.
+                    description: historyCompleteAt is when the operator will have
+                      enough history to scale down. Absent once it has.
                     format: date-time
                     type: string
                   lastScaleFrom:
@@ -7311,10 +7244,9 @@ spec:
                     format: int32
                     type: integer
                   limitedBy:
-                    description: |-
-                      limitedBy names the limit that overrides recommendedReplicas, if any:
-                      KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas, OperatorLimit,
-                      Shards or TableOwner.
+                    description: 'limitedBy names the limit that overrides recommendedReplicas,
+                      if any: KeyParallelism, MaxDatabaseConnections, MaxReplicas,
+                      MinReplicas, OperatorLimit, Shards or TableOwner.'
                     maxLength: 64
                     type: string
                   message:
@@ -7322,16 +7254,14 @@ spec:
                     maxLength: 1024
                     type: string
                   perRelayPerMinute:
-                    description: |-
-                      perRelayPerMinute is the measured throughput of one busy relay, in events. Absent
-                      until the fleet has been busy.
+                    description: perRelayPerMinute is the measured throughput of one
+                      busy relay, in events. Absent until the fleet has been busy.
                     format: int64
                     type: integer
                   provenPerRelayPerMinute:
-                    description: |-
-                      provenPerRelayPerMinute is the highest throughput that one relay has reached with time to
-                      spare. A lower perRelayPerMinute is put down to a slow period, and discarded after half an
-                      hour.
+                    description: provenPerRelayPerMinute is the highest throughput
+                      that one relay has reached with time to spare. A lower perRelayPerMinute
+                      is put down to a slow period, and discarded after half an hour.
                     format: int64
                     type: integer
                   reason:
@@ -7375,9 +7305,8 @@ spec:
                     format: int32
                     type: integer
                   scaleUpBlockedUntil:
-                    description: |-
-                      scaleUpBlockedUntil is when scaling up is allowed again after an ineffective
-                      scale-up.
+                    description: scaleUpBlockedUntil is when scaling up is allowed
+                      again after an ineffective scale-up.
                     format: date-time
                     type: string
                 type: object
@@ -7386,9 +7315,8 @@ spec:
                 maxLength: 500
                 type: string
               spareReplicas:
-                description: |-
-                  spareReplicas is the number of ready relays that have no shards because one relay keeps up
-                  alone.
+                description: spareReplicas is the number of ready relays that have
+                  no shards because one relay keeps up alone.
                 format: int32
                 type: integer
               summary:
@@ -7400,45 +7328,41 @@ spec:
                     format: int64
                     type: integer
                   drainSeconds:
-                    description: |-
-                      drainSeconds is scaling.estimatedDrainSeconds. Present only while the backlog is over its
-                      target and draining as planned.
+                    description: drainSeconds is scaling.estimatedDrainSeconds. Present
+                      only while the backlog is over its target and draining as planned.
                     format: int64
                     type: integer
                   lagSeconds:
-                    description: lagSeconds is backlog.oldestEligibleAgeSeconds. Absent
-                      while the backlog is unknown.
+                    description: lagSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds.
+                      Absent while the backlog is unknown.
                     format: int64
                     type: integer
                   oldestUnsentSeconds:
-                    description: |-
-                      oldestUnsentSeconds is backlog.oldestUnsentAgeSeconds. Absent while the backlog is
-                      unknown.
+                    description: oldestUnsentSeconds is backlog.oldestUnsentAgeSeconds.
+                      Absent while the backlog is unknown.
                     format: int64
                     type: integer
                   ordering:
-                    description: |-
-                      ordering is the ordering mode in effect: Key, or None if events may overtake each
-                      other.
+                    description: 'ordering is the ordering mode in effect: Key, or
+                      None if events may overtake each other.'
                     maxLength: 64
                     type: string
                   reason:
-                    description: |-
-                      reason is the condition reason that best explains the state, such as DatabaseUnreachable,
-                      BrokerUnreachable or CatchingUp.
+                    description: reason is the condition reason that best explains
+                      the state, such as DatabaseUnreachable, BrokerUnreachable or
+                      CatchingUp.
                     maxLength: 64
                     type: string
                   state:
-                    description: |-
-                      state sums up the conditions in one word: Stalled, NotReady, Outage, Unknown, Behind,
-                      Blocked, FailedEvents, Warning, Updating, Suspended or Publishing.
+                    description: 'state sums up the conditions in one word: Stalled,
+                      NotReady, Outage, Unknown, Behind, Blocked, FailedEvents, Warning,
+                      Updating, Suspended or Publishing.'
                     maxLength: 64
                     type: string
                 type: object
               topic:
-                description: |-
-                  topic describes spec.topic. Absent until a relay reports it, or if spec.topic is
-                  unset.
+                description: topic describes spec.topic. Absent until a relay reports
+                  it, or if spec.topic is unset.
                 properties:
                   name:
                     description: name is the topic name.
@@ -7459,9 +7383,8 @@ spec:
                     type: integer
                 type: object
               version:
-                description: |-
-                  version is the version that the relays last reported, or a comma-separated list during an
-                  upgrade.
+                description: version is the version that the relays last reported,
+                  or a comma-separated list during an upgrade.
                 maxLength: 200
                 type: string
             type: object

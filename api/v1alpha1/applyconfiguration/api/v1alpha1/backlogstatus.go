@@ -11,11 +11,11 @@ import (
 //
 // BacklogStatus is one sample of the backlog.
 type BacklogStatusApplyConfiguration struct {
-	// oldestEligibleAgeSeconds is how long the oldest claimable row has been due. Scaling
-	// is based on it.
+	// oldestEligibleAgeSeconds is the backlog age: how long the oldest event that can be published
+	// has been due. Scaling is based on it.
 	OldestEligibleAgeSeconds *int64 `json:"oldestEligibleAgeSeconds,omitempty"`
 	// oldestUnsentAgeSeconds is the age of the oldest row that is neither SENT nor FAILED,
-	// including delayed retries.
+	// including the blocked rows and delayed retries that the backlog age leaves out.
 	OldestUnsentAgeSeconds *int64 `json:"oldestUnsentAgeSeconds,omitempty"`
 	// eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
 	// excludes rows blocked by an earlier event of their key. With claims by shard it

@@ -13,7 +13,7 @@ type EffectiveScalingApplyConfiguration struct {
 	MinReplicas *int32 `json:"minReplicas,omitempty"`
 	// maxReplicas is the maximum number of relays.
 	MaxReplicas *int32 `json:"maxReplicas,omitempty"`
-	// targetBacklogAgeSeconds is the age above which the fleet grows.
+	// targetBacklogAgeSeconds is the backlog age above which the fleet grows.
 	TargetBacklogAgeSeconds *int32 `json:"targetBacklogAgeSeconds,omitempty"`
 	// catchUpSeconds is the target time to clear a backlog.
 	CatchUpSeconds *int32 `json:"catchUpSeconds,omitempty"`

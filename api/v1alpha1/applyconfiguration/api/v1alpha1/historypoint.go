@@ -13,7 +13,8 @@ import (
 type HistoryPointApplyConfiguration struct {
 	// time is when the status was written.
 	Time *v1.Time `json:"time,omitempty"`
-	// ageSeconds is backlog.oldestEligibleAgeSeconds. Absent while the backlog is unknown.
+	// ageSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds. Absent while the
+	// backlog is unknown.
 	AgeSeconds *int64 `json:"ageSeconds,omitempty"`
 	// publishedPerMinute is backlog.publishedPerMinute. Absent while the backlog is unknown.
 	PublishedPerMinute *int64 `json:"publishedPerMinute,omitempty"`

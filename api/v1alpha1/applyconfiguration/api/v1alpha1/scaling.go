@@ -19,8 +19,8 @@ type ScalingApplyConfiguration struct {
 	// maxDatabaseConnections caps the number of relays by their database connections. Each relay
 	// counts as eight, and opens one more with wakeUp.mode Notify. Default: no limit.
 	MaxDatabaseConnections *int32 `json:"maxDatabaseConnections,omitempty"`
-	// targetBacklogAgeSeconds is how long the oldest claimable row may be due before the
-	// fleet scales up. Default: 30.
+	// targetBacklogAgeSeconds is the backlog age above which the fleet scales up. The backlog age
+	// is how long the oldest event that can be published has been due. Default: 30.
 	TargetBacklogAgeSeconds *int32 `json:"targetBacklogAgeSeconds,omitempty"`
 	// catchUpSeconds is the time within which the fleet should clear a backlog. A shorter time
 	// needs more relays. Default: 300.

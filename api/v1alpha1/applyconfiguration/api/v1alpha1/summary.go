@@ -16,7 +16,8 @@ type SummaryApplyConfiguration struct {
 	// ordering is the ordering mode in effect: Key, or None if events may overtake each
 	// other.
 	Ordering *string `json:"ordering,omitempty"`
-	// lagSeconds is backlog.oldestEligibleAgeSeconds. Absent while the backlog is unknown.
+	// lagSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds. Absent while the
+	// backlog is unknown.
 	LagSeconds *int64 `json:"lagSeconds,omitempty"`
 	// blocked is backlog.blocked. Absent while the backlog is unknown.
 	Blocked *int64 `json:"blocked,omitempty"`
