@@ -20,7 +20,9 @@ import (
 )
 
 func newCheck(connect connector) *cobra.Command {
-	return &cobra.Command{
+	var files []string
+	var dryRun dryRunFlag
+	c := &cobra.Command{
 		Use:   "check FILE",
 		Short: "Validates the OutboxRelays in a file, and lists what each one needs",
 		Long: `Validates the OutboxRelays in a file, and lists what each one needs.
@@ -31,9 +33,17 @@ if you are allowed to read Secrets.
 
 Use - as FILE to read standard input.`,
 		Example: `  kubectl relayfleet check orders.yaml`,
-		Args:    cobra.ExactArgs(1),
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args)+len(files) != 1 {
+				return fmt.Errorf("name one file: %s", c.UseLine())
+			}
+			return nil
+		},
 		RunE: func(c *cobra.Command, args []string) error {
-			manifests, err := readManifests(args[0], c.InOrStdin())
+			if dryRun.isGiven && !dryRun.isOn {
+				return errors.New("check is always a dry run: to store the fleets, use kubectl apply")
+			}
+			manifests, err := readManifests(slices.Concat(args, files)[0], c.InOrStdin())
 			if err != nil {
 				return err
 			}
@@ -60,6 +70,10 @@ Use - as FILE to read standard input.`,
 			return errors.Join(problems...)
 		},
 	}
+	c.Flags().StringArrayVarP(&files, "filename", "f", nil, "another way to give FILE")
+	dryRun.addTo(c, "")
+	c.Flag("dry-run").Usage = "changes nothing, because check is always a dry run on the server"
+	return c
 }
 
 type checkResult struct {

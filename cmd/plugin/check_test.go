@@ -169,7 +169,8 @@ func TestCheckNamesTheValuesThatANewFleetWouldLose(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, stdout, "the fleet has mapping.preset Relayfleet, and a new fleet from this file gets Queue: write the value into the file")
 	require.Contains(t, stdout, "the fleet has kafka.compression LZ4, and a new fleet from this file gets None")
-	stdout, err = checkInput(t, kubeconfig, sample+"    compression: None\n  mapping: {preset: Queue}\n")
+	written := strings.Replace(sample, "\n  kafka:\n", "\n  mapping: {preset: Queue}\n  kafka:\n    compression: None\n", 1)
+	stdout, err = checkInput(t, kubeconfig, written)
 	require.NoError(t, err)
 	require.NotContains(t, stdout, "write the value into the file")
 }

@@ -3,6 +3,7 @@ package plugin
 import (
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -32,21 +33,23 @@ relayfleet discard".`,
 
 func newFailedList(connect connector) *cobra.Command {
 	var filter fleet.FailedFilter
-	var output string
+	var output outputFlags
 	c := &cobra.Command{
 		Use:   "list NAME",
 		Short: "Lists FAILED events with their errors, the oldest first",
 		Long: `Lists FAILED events with their errors, the oldest first.
 
-A running relay reads the table for you, so you need permission to create pods/exec.`,
+A running relay reads the table for you, so you need permission to create pods/exec.
+
+-o wide adds each event's topic, creation time and payload size. -o name prints only the ids.`,
 		Example: `  kubectl relayfleet failed list orders -n shop
 
   # List the events of one key that were too large
   kubectl relayfleet failed list orders -n shop --key order-7 --error '%larger than%'`,
 		Args: needsFleetName,
 		RunE: func(c *cobra.Command, args []string) error {
-			if output != "text" && output != "json" {
-				return fmt.Errorf("--output %q is neither text nor json", output)
+			if err := output.validate(); err != nil {
+				return err
 			}
 			if filter.Limit < 1 {
 				return fmt.Errorf("--limit must be at least 1, not %d", filter.Limit)
@@ -62,17 +65,14 @@ A running relay reads the table for you, so you need permission to create pods/e
 			if len(events) == filter.Limit {
 				defer fmt.Fprintf(c.ErrOrStderr(), "The list has only the oldest %d. Raise --limit to look for more.\n", filter.Limit)
 			}
-			if output == "json" {
-				return writeDocument(c.OutOrStdout(), output, events)
-			}
-			return writeFailedTable(c.OutOrStdout(), events)
+			return writeFailedEvents(c, output, events)
 		},
 	}
 	c.Flags().StringSliceVar(&filter.Topics, "for-topic", nil, "select the events of these topics (default: all)")
 	c.Flags().StringSliceVar(&filter.Keys, "key", nil, "select the events with these keys (default: all)")
 	c.Flags().StringVar(&filter.ErrorPattern, "error", "", "select events whose error matches this LIKE pattern; % is any text, _ is one character")
 	c.Flags().IntVar(&filter.Limit, "limit", 50, "the maximum number of events")
-	c.Flags().StringVarP(&output, "output", "o", "text", "the output format: text or json")
+	output.addFlags(c)
 	return c
 }
 
@@ -104,23 +104,53 @@ the table for you, so you need permission to create pods/exec.`,
 	return c
 }
 
-func writeFailedTable(w io.Writer, events []fleet.FailedEvent) error {
-	if len(events) == 0 {
-		_, err := fmt.Fprintln(w, "No FAILED event found.")
-		return err
-	}
-	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(table, "ID\tEVENT\tKEY\tATTEMPTS\tFAILED\tBLOCKS\tERROR")
-	for _, e := range events {
-		failedAt := "-"
-		if e.FailedAt != nil {
-			failedAt = e.FailedAt.UTC().Format(time.RFC3339)
+func writeFailedEvents(c *cobra.Command, output outputFlags, events []fleet.FailedEvent) error {
+	out := c.OutOrStdout()
+	switch {
+	case output.isDocument():
+		return writeDocument(out, output.format, events)
+	case len(events) == 0:
+		if output.noHeaders || output.format == "name" { // A script takes each line for an event.
+			out = c.ErrOrStderr()
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\t%s\n",
-			printable(e.ID), printable(ptr.Deref(e.Event, "-")), printable(ptr.Deref(e.Key, "-")), e.Attempts, failedAt,
-			countFigure(e.Blocked, new(int64(fleet.CountLimit))), printable(e.Error))
+		return writeScreenLines(out, []string{"No FAILED event found."})
+	case output.format == "name":
+		ids := make([]string, len(events))
+		for i, e := range events {
+			ids[i] = printable(e.ID)
+		}
+		return writeScreenLines(out, ids)
+	default:
+		return writeFailedTable(out, output, events)
+	}
+}
+
+// writeFailedTable keeps the error in the last column, because it is long and has spaces.
+func writeFailedTable(w io.Writer, output outputFlags, events []fleet.FailedEvent) error {
+	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
+	writeRow := func(cells, wideCells []string, lastCell string) {
+		if output.format == "wide" {
+			cells = append(cells, wideCells...)
+		}
+		fmt.Fprintln(table, strings.Join(append(cells, lastCell), "\t"))
+	}
+	if !output.noHeaders {
+		writeRow([]string{"ID", "EVENT", "KEY", "ATTEMPTS", "FAILED", "BLOCKS"}, []string{"TOPIC", "CREATED", "BYTES"}, "ERROR")
+	}
+	text := func(value *string) string { return printable(ptr.Deref(value, unknownFigure)) }
+	for _, e := range events {
+		attempts, blocks := strconv.FormatInt(e.Attempts, 10), countFigure(e.Blocked, new(int64(fleet.CountLimit)))
+		writeRow([]string{printable(e.ID), text(e.Event), text(e.Key), attempts, timeFigure(e.FailedAt), blocks},
+			[]string{text(e.Topic), timeFigure(e.CreatedAt), countFigure(e.PayloadBytes, nil)}, printable(e.Error))
 	}
 	return table.Flush()
+}
+
+func timeFigure(at *time.Time) string {
+	if at == nil {
+		return unknownFigure
+	}
+	return at.UTC().Format(time.RFC3339)
 }
 
 // printableWithLayout is printable for text whose line breaks and tabs must stay.

@@ -72,6 +72,29 @@ func TestFailedListAsksAReadyRelayOfThisFleet(t *testing.T) {
 	require.Equal(t, "a\x1b[2J\u009b", *events[0].Key)
 }
 
+func TestFailedListFormats(t *testing.T) {
+	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", nil)
+	createRelayPod(t, relay, "relay", nil)
+	one, _ := withRelayAnswer(t, `[{"id": "7", "topic": "t\u001b", "attempts": 3, "createdAt": "2026-12-01T10:00:00Z", "payloadBytes": 2048, "error": "large"}]`, "")
+	none, _ := withRelayAnswer(t, `[]`, "")
+	for _, test := range []struct {
+		kubeconfig, flags string
+		want              []string
+	}{
+		{one, "--no-headers", []string{"7 - - 3 - - large"}},
+		{one, "-o name", []string{"7"}},
+		{one, "-o wide", []string{"ID EVENT KEY ATTEMPTS FAILED BLOCKS TOPIC CREATED BYTES ERROR", "7 - - 3 - - t\uFFFD 2026-12-01T10:00:00Z 2,048 large"}},
+		{one, "-o yaml", []string{"- attempts: 3", `createdAt: "2026-12-01T10:00:00Z"`, "error: large", `id: "7"`, "payloadBytes: 2048", `topic: "t\e"`}},
+		{none, "--no-headers", nil},
+		{none, "-o name", nil},
+		{none, "-o yaml", []string{"[]"}},
+	} {
+		stdout, _, err := runWith(t, test.kubeconfig, strings.Fields("failed list "+relay.Namespace+"/orders "+test.flags)...)
+		require.NoError(t, err)
+		assert.Equal(t, test.want, squeezedLines(stdout), test.flags)
+	}
+}
+
 func TestFailedShowKeepsLayoutAndDropsControlCharacters(t *testing.T) {
 	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", nil)
 	createRelayPod(t, relay, "relay", nil)
@@ -94,7 +117,7 @@ func TestFailedNamesWhatStopsIt(t *testing.T) {
 		{refusing, "list suspended", "resume the fleet first"},
 		{refusing, "list empty", "has no running relay"},
 		{refusing, "list orders --limit=0", "--limit must be at least 1"},
-		{refusing, "list orders -o yaml", "neither text nor json"},
+		{refusing, "list orders -o xml", "is not text, wide, name, json or yaml"},
 		{refusing, "find orders", `unknown command "find"`},
 		{flooding, "show orders 7", "larger than 32 MiB"},
 		// The refused WebSocket is followed by SPDY, whose error is the one shown.

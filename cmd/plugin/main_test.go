@@ -1,13 +1,26 @@
 package plugin
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
-func TestMain(m *testing.M) { plugintest.Main(m) }
+// TestMain acts as the plugin when kubectl calls this program by the plugin's name. That saves
+// linking another program.
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) != "kubectl-relayfleet" {
+		plugintest.Main(m)
+	}
+	if err := New("v0.0.0-test").Execute(); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
 
 // run runs a command as an administrator. A --kubeconfig among args takes precedence.
 func run(t *testing.T, args ...string) (stdout string, err error) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,6 +25,7 @@ type replayRun struct {
 	words         repairWords
 	since, before string
 	execute       bool
+	dryRun        dryRunFlag
 	timeout       time.Duration
 
 	in         io.Reader
@@ -45,7 +47,7 @@ func newReplay(connect connector) *cobra.Command {
 		Long: `Queues FAILED events to be published again.
 
 It first counts the selected events in a dry run, and then asks you to confirm. In a script, add
---execute to skip the question.
+--execute to skip the question. With --dry-run, it only counts.
 
 The reason and your user name are recorded in the OutboxReplay and in the audit table
 relayfleet_replay.`,
@@ -67,7 +69,7 @@ func newDiscard(connect connector) *cobra.Command {
 		Long: `Discards FAILED events, so that later events of their keys can be published.
 
 It first counts the selected events in a dry run, and then asks you to confirm. In a script, add
---execute to skip the question.
+--execute to skip the question. With --dry-run, it only counts.
 
 A discarded event is never published. It moves from the outbox to the audit table relayfleet_replay.`,
 		Example: `  kubectl relayfleet discard orders -n shop --id 4711 --reason 'a test order'`,
@@ -88,7 +90,7 @@ Use this when rows specify a topic that will never exist. Once the events are FA
 correct or discard them.
 
 It first counts the selected events in a dry run, and then asks you to confirm. In a script, add
---execute to skip the question.`,
+--execute to skip the question. With --dry-run, it only counts.`,
 		Example: `  kubectl relayfleet failed mark orders -n shop --for-topic ordres --reason 'mistyped topic'`,
 	})
 	c.Flag("for-topic").Usage, c.Flag("until").Usage = "select the events of these topics (required)", "select events that were created before this time (default: now)"
@@ -123,7 +125,7 @@ func (r *replayRun) command(connect connector, c *cobra.Command) *cobra.Command 
 		r.flags = connectionFlags(c, "context")
 		return r.run(c.Context(), relay)
 	}
-	c.Flags().StringVar(&r.Reason, "reason", "", "the reason to record in the audit table (required)")
+	c.Flags().StringVar(&r.Reason, "reason", "", "the reason to record in the audit table (required, except with --dry-run)")
 	c.Flags().StringVar(&r.before, "failed-before", "", "select events that failed before this time, such as 2026-12-01T10:00:00Z (default: now)")
 	c.Flags().StringVar(&r.before, "until", "", "an alias for --failed-before")
 	c.MarkFlagsMutuallyExclusive("failed-before", "until")
@@ -134,6 +136,7 @@ func (r *replayRun) command(connect connector, c *cobra.Command) *cobra.Command 
 	c.Flags().StringVar(&r.Selection.ErrorPattern, "error", "", "select events whose error matches this LIKE pattern; % is any text, _ is one character")
 	c.Flags().Int64Var(&r.Selection.Limit, "limit", fleet.DefaultReplayLimit, "the maximum number of events, oldest first")
 	c.Flags().BoolVar(&r.execute, "execute", false, r.words.verb+" after the dry run without asking")
+	r.dryRun.addTo(c, "only count the events, and "+r.words.verb+" none")
 	c.Flags().DurationVar(&r.timeout, "timeout", 10*time.Minute, "how long to wait for the dry run, and then for the "+r.words.verb)
 	return c
 }
@@ -148,7 +151,16 @@ func (r *replayRun) readFlags(c *cobra.Command) error {
 			return fmt.Errorf("--%s is empty: give it a value, or leave it out", flag)
 		}
 	}
+	if r.dryRun.isOn && strings.TrimSpace(r.Reason) == "" {
+		r.Reason = "dry run" // An OutboxReplay needs one.
+	}
+	values := slices.Concat([]string{r.Reason, r.Selection.ErrorPattern}, r.Selection.IDs, r.Selection.Keys, r.Selection.Topics)
+	if err := refuseDryRunAsValue(values); err != nil {
+		return err
+	}
 	switch {
+	case r.dryRun.isOn && r.execute:
+		return errors.New("--dry-run cannot be combined with --execute: leave one of them out")
 	case strings.TrimSpace(r.Reason) == "":
 		return errors.New("add --reason TEXT: the audit table records why events were " + r.words.done)
 	case r.Selection.Limit < 1:
@@ -230,6 +242,8 @@ func (r *replayRun) approves(ctx context.Context, counted fleet.ReplaySummary) b
 	}
 	_, canAsk := terminalOf(r.in)
 	switch {
+	case r.dryRun.isOn:
+		fmt.Fprintf(r.out, "No event was %s (dry run).\n", r.words.done)
 	case r.execute, canAsk && r.confirms(ctx):
 		return true
 	case canAsk:

@@ -4,25 +4,38 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 func newResume(connect connector) *cobra.Command {
-	return &cobra.Command{
+	var selected selection
+	var dryRun dryRunFlag
+	c := &cobra.Command{
 		Use:     "resume NAME",
 		Short:   "Starts the relays of a suspended fleet",
 		Example: `  kubectl relayfleet resume orders -n shop`,
-		Args:    needsFleetName,
+		Args:    selected.needsNameOrSelector,
 		RunE: func(c *cobra.Command, args []string) error {
-			cluster, key, err := connect.toFleet(args[0])
+			cluster, keys, err := selected.toFleets(c, connect, args)
 			if err != nil {
 				return err
 			}
-			warnOfUndo(c, cluster, key, "suspend")
-			if err := cluster.SetSuspended(c.Context(), key, false); err != nil {
-				return err
-			}
-			fmt.Fprintf(c.OutOrStdout(), "%s is resumed: its relays start and publish the waiting events.\n", key)
-			return nil
+			cluster.DryRunsPatches = dryRun.isOn
+			return forEachFleet(keys, func(key client.ObjectKey) error {
+				warnOfUndo(c, cluster, key, "suspend")
+				switch err := cluster.SetSuspended(c.Context(), key, false); {
+				case err != nil:
+					return err
+				case dryRun.isOn:
+					fmt.Fprintf(c.OutOrStdout(), "%s would be resumed (dry run).\n", key)
+				default:
+					fmt.Fprintf(c.OutOrStdout(), "%s is resumed: its relays start and publish the waiting events.\n", key)
+				}
+				return nil
+			})
 		},
 	}
+	selected.addFlags(c, changeAllNamespaces)
+	dryRun.addTo(c, patchDryRunUsage)
+	return c
 }

@@ -23,7 +23,9 @@ func New(version string) *cobra.Command {
 		Long: `Shows and repairs the Relayfleet fleets of a cluster.
 
 A fleet is one OutboxRelay and its relays. The plugin uses your kubeconfig and acts with your
-permissions.`,
+permissions.
+
+Where a command takes NAME, you can write orders, shop/orders or outboxrelay/orders.`,
 		Example: `  # List all fleets, the worst first
   kubectl relayfleet status
 
@@ -33,6 +35,8 @@ permissions.`,
 		Version:       version,
 		SilenceUsage:  true,
 		SilenceErrors: true,
+
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return refuseDryRunAsValue(connectionFlags(c)) },
 	}
 	rules, overrides := clientcmd.NewDefaultClientConfigLoadingRules(), &clientcmd.ConfigOverrides{}
 	flags := root.PersistentFlags()
@@ -46,26 +50,9 @@ permissions.`,
 	root.AddCommand(
 		newStatus(connect), newSuspend(connect), newResume(connect), newScale(connect), newReplay(connect), newDiscard(connect),
 		newFailed(connect), newLogs(connect), newBundle(connect, version), newCheck(connect),
-		newUI(connect),
+		newUI(connect), newVersion(version),
 	)
 	return root
-}
-
-// needsFleetName accepts exactly one argument.
-func needsFleetName(c *cobra.Command, args []string) error {
-	if len(args) != 1 || args[0] == "" {
-		return fmt.Errorf("name one fleet: %s", c.UseLine())
-	}
-	return nil
-}
-
-// toFleet connects, and locates a name in the current namespace.
-func (connect connector) toFleet(name string) (*fleet.Cluster, client.ObjectKey, error) {
-	cluster, err := connect()
-	if err != nil {
-		return nil, client.ObjectKey{}, err
-	}
-	return cluster, client.ObjectKey{Namespace: cluster.Namespace, Name: name}, nil
 }
 
 // warnOfUndo does not fail: an emergency stop must not depend on the right to read the fleet.
@@ -73,6 +60,9 @@ func warnOfUndo(c *cobra.Command, cluster *fleet.Cluster, key client.ObjectKey, 
 	relay := &v1alpha1.OutboxRelay{}
 	if cluster.Client.Get(c.Context(), key, relay) == nil {
 		if warning := fleet.UndoWarning(relay, fields...); warning != "" {
+			if !cluster.Selector.Empty() {
+				warning = key.String() + ": " + warning
+			}
 			fmt.Fprintln(c.ErrOrStderr(), printable(warning))
 		}
 	}

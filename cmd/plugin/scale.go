@@ -5,11 +5,14 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
 func newScale(connect connector) *cobra.Command {
+	var selected selection
+	var dryRun dryRunFlag
 	c := &cobra.Command{
 		Use:   "scale NAME",
 		Short: "Sets a fixed number of relays, or the bounds of automatic scaling",
@@ -18,45 +21,64 @@ func newScale(connect connector) *cobra.Command {
 
   # Run exactly 3 relays
   kubectl relayfleet scale orders -n shop --replicas 3`,
-		Args: needsFleetName,
-		RunE: func(c *cobra.Command, args []string) error { return scaleFleet(c, connect, args[0]) },
+		Args: selected.needsNameOrSelector,
+		RunE: func(c *cobra.Command, args []string) error {
+			request := scaleRequest{givenInt32(c, "replicas"), givenInt32(c, "min"), givenInt32(c, "max")}
+			if err := request.validate(); err != nil {
+				return err
+			}
+			cluster, keys, err := selected.toFleets(c, connect, args)
+			if err != nil {
+				return err
+			}
+			cluster.DryRunsPatches = dryRun.isOn
+			return forEachFleet(keys, func(key client.ObjectKey) error { return request.apply(c, cluster, key) })
+		},
 	}
 	c.Flags().Int32("replicas", 0, "the number of relays; sets mode Manual")
 	c.Flags().Int32("min", 0, "the minimum number of relays; sets mode Auto")
 	c.Flags().Int32("max", 0, "the maximum number of relays; sets mode Auto")
+	selected.addFlags(c, changeAllNamespaces)
+	dryRun.addTo(c, patchDryRunUsage)
 	return c
 }
 
-func scaleFleet(c *cobra.Command, connect connector, name string) error {
-	replicas, minimum, maximum := givenInt32(c, "replicas"), givenInt32(c, "min"), givenInt32(c, "max")
-	if hasBounds := minimum != nil || maximum != nil; hasBounds == (replicas != nil) {
+// scaleRequest has nil for each flag that the user has left out.
+type scaleRequest struct{ replicas, minimum, maximum *int32 }
+
+func (r scaleRequest) validate() error {
+	if hasBounds := r.minimum != nil || r.maximum != nil; hasBounds == (r.replicas != nil) {
 		return errors.New("add either --replicas for a fixed size, or --min or --max for automatic scaling")
 	}
-	if minimum != nil && maximum != nil && *minimum > *maximum {
-		return fmt.Errorf("--min %d is greater than --max %d", *minimum, *maximum)
+	if r.minimum != nil && r.maximum != nil && *r.minimum > *r.maximum {
+		return fmt.Errorf("--min %d is greater than --max %d", *r.minimum, *r.maximum)
 	}
-	cluster, key, err := connect.toFleet(name)
-	if err != nil {
-		return err
-	}
+	return nil
+}
+
+func (r scaleRequest) apply(c *cobra.Command, cluster *fleet.Cluster, key client.ObjectKey) (err error) {
 	warnOfUndo(c, cluster, key, "scaling", "replicas")
 	var size fleet.Size
-	if replicas != nil {
-		size, err = cluster.SetReplicas(c.Context(), key, *replicas)
+	if r.replicas != nil {
+		size, err = cluster.SetReplicas(c.Context(), key, *r.replicas)
 	} else {
-		size, err = cluster.SetBounds(c.Context(), key, minimum, maximum)
+		size, err = cluster.SetBounds(c.Context(), key, r.minimum, r.maximum)
 	}
 	if err != nil {
 		return err
 	}
-	out, bounds := c.OutOrStdout(), size.Scaling.Effective()
-	if replicas != nil {
-		fmt.Fprintf(out, "%s is in mode Manual: its size is %d and does not follow the backlog. --min or --max returns to mode Auto.\n", key, *replicas)
-	} else {
-		noun := "relays"
-		if bounds.MaxReplicas == 1 {
-			noun = "relay"
-		}
+	out, bounds, noun := c.OutOrStdout(), size.Scaling.Effective(), "relays"
+	if bounds.MaxReplicas == 1 {
+		noun = "relay"
+	}
+	switch {
+	case cluster.DryRunsPatches && r.replicas != nil:
+		fmt.Fprintf(out, "%s would be in mode Manual, with size %d (dry run).\n", key, *r.replicas)
+	case cluster.DryRunsPatches:
+		fmt.Fprintf(out, "%s would be in mode Auto, with %d to %d %s (dry run).\n", key, bounds.MinReplicas, bounds.MaxReplicas, noun)
+	case r.replicas != nil:
+		fmt.Fprintf(out, "%s is in mode Manual: its size is %d and does not follow the backlog. --min or --max returns to mode Auto.\n", key, *r.replicas)
+	default:
 		fmt.Fprintf(out, "%s is in mode Auto: its size follows the backlog, from %d to %d %s.\n", key, bounds.MinReplicas, bounds.MaxReplicas, noun)
 	}
 	if size.Suspend {

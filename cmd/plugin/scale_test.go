@@ -43,7 +43,7 @@ func TestBadArgumentsGetASentence(t *testing.T) {
 	plugintest.Fleet(t, namespace, "orders", nil)
 	for sentence, args := range map[string][]string{
 		"name one fleet: kubectl relayfleet suspend NAME": {"suspend"},
-		"is not text, json or yaml":                       {"status", "-o", "xml"},
+		"is not text, wide, name, json or yaml":           {"status", "-o", "xml"},
 		"add either --replicas":                           {"scale", "orders"},
 		"or --min or --max":                               {"scale", "orders", "--replicas=1", "--min=1"},
 		"a fleet has at least one relay":                  {"scale", "orders", "--replicas=0"},

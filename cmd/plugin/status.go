@@ -18,11 +18,14 @@ import (
 
 // statusView is what the user has asked to see, and where.
 type statusView struct {
+	outputFlags
+	selection
+
 	out, notes io.Writer
 	// name is empty for all fleets.
-	name, format string
-	scope        fleet.Scope
-	coloured     bool
+	name     string
+	scope    fleet.Scope
+	coloured bool
 	// flags are added to the commands of the advice.
 	flags []string
 }
@@ -31,41 +34,50 @@ func newStatus(connect connector) *cobra.Command {
 	var v statusView
 	var watch bool
 	c := &cobra.Command{
-		Use:   "status [NAME]",
-		Short: "Shows the state of all fleets, or of one fleet",
+		Use:        "status [NAME]",
+		SuggestFor: []string{"get", "list", "describe"},
+		Short:      "Shows the state of all fleets, or of one fleet",
 		Long: `Shows the state of all fleets, or of one fleet.
 
 Without NAME, it lists the fleets in all namespaces, the worst first. With NAME, it explains that
-fleet's state and what to do next. The exit status does not depend on the state.`,
+fleet's state and what to do next, or prints its row if you add -o wide or --no-headers. The exit
+status does not depend on the state.
+
+LAG is the backlog age: the age of the oldest event that can be published. Blocked events do not
+count. OLDEST, in -o wide and in "kubectl get", includes them.`,
 		Example: `  kubectl relayfleet status
-  kubectl relayfleet status orders -n shop --watch`,
-		Args: func(c *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return nil
-			}
-			return needsFleetName(c, args)
-		},
+  kubectl relayfleet status -l team=a -o wide
+  kubectl relayfleet status shop/orders --watch`,
+		Args: v.acceptsName,
 		RunE: func(c *cobra.Command, args []string) error {
-			if !slices.Contains([]string{"text", "json", "yaml"}, v.format) {
-				return fmt.Errorf("--output %q is not text, json or yaml", v.format)
-			}
-			if len(args) > 0 {
-				v.name = args[0]
+			if err := v.validate(); err != nil {
+				return err
 			}
 			v.out, v.notes = c.OutOrStdout(), c.ErrOrStderr()
 			v.flags = connectionFlags(c, "context")
 			_, isTerminal := terminalOf(v.out)
 			v.coloured = isTerminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
-			cluster, err := connect()
+			cluster, err := v.connect(connect, args)
 			if err != nil {
 				return err
 			}
 			return v.run(c.Context(), cluster, watch)
 		},
 	}
-	c.Flags().StringVarP(&v.format, "output", "o", "text", "the output format: text, json or yaml")
+	v.outputFlags.addFlags(c)
+	v.selection.addFlags(c, showAllNamespaces)
 	c.Flags().BoolVarP(&watch, "watch", "w", false, "keep showing changes until interrupted")
 	return c
+}
+
+// connect also sets the name, if there is one.
+func (v *statusView) connect(connect connector, args []string) (*fleet.Cluster, error) {
+	if len(args) == 0 {
+		return v.narrow(connect)()
+	}
+	cluster, key, err := connect.toFleet(args[0])
+	v.name = key.Name
+	return cluster, err
 }
 
 func (v *statusView) run(ctx context.Context, cluster *fleet.Cluster, watch bool) (err error) {
@@ -82,6 +94,11 @@ func (v *statusView) run(ctx context.Context, cluster *fleet.Cluster, watch bool
 		if err != nil {
 			return err
 		}
+	}
+	// Unlike kubectl, the plugin lists all namespaces without being asked. In a pipe, such a name
+	// could reach another fleet than the one listed.
+	if isAsked := cluster.NamespaceIsExplicit || v.allNamespaces || v.name != ""; v.format == "name" && !isAsked {
+		v.scope.Notes = append(v.scope.Notes, "These names are from all namespaces. Add --namespace before you pass them to another command.")
 	}
 	for _, note := range v.scope.Notes {
 		fmt.Fprintln(v.notes, printable(note))
@@ -103,9 +120,9 @@ func (v *statusView) run(ctx context.Context, cluster *fleet.Cluster, watch bool
 
 func (v *statusView) print(fleets []fleetStatus) error {
 	switch {
-	case v.format != "text" && v.name != "":
+	case v.isDocument() && v.name != "":
 		return writeDocument(v.out, v.format, fleets[0])
-	case v.format != "text":
+	case v.isDocument():
 		return writeDocument(v.out, v.format, fleets)
 	case len(fleets) == 0:
 		return writeScreenLines(v.notes, v.lines(fleets))
@@ -117,13 +134,31 @@ func (v *statusView) print(fleets []fleetStatus) error {
 func (v *statusView) lines(fleets []fleetStatus) []string {
 	switch {
 	case len(fleets) == 0:
-		return []string{noFleetsIn(v.scope)}
-	case v.name != "":
-		return fleetScreen(fleets[0], time.Now(), screenWidth(v.out), v.coloured)
+		return []string{v.noFleets()}
+	case v.format == "name":
+		names := make([]string, len(fleets))
+		for i, f := range fleets {
+			names[i] = resourceName(f.Name)
+		}
+		return names
+	case v.showsTable():
+		return v.newTable().lines(fleets)
 	default:
-		return (&fleetTable{coloured: v.coloured}).lines(fleets)
+		return fleetScreen(fleets[0], time.Now(), screenWidth(v.out), v.coloured)
 	}
 }
+
+// showsTable is also true for one fleet, if a flag asks for something that only a table has.
+func (v *statusView) showsTable() bool {
+	isListed := v.name == "" || v.noHeaders
+	return v.format == "wide" || (v.format == "text" && isListed)
+}
+
+func (v *statusView) newTable() *fleetTable {
+	return &fleetTable{coloured: v.coloured, isWide: v.format == "wide", skipsHeader: v.noHeaders}
+}
+
+func (v *statusView) noFleets() string { return "There are " + noFleetsIn(v.scope, v.selector) + "." }
 
 // fleetStatus is the output of -o json.
 type fleetStatus struct {

@@ -55,7 +55,7 @@ func TestOldSampleIsNotShownAsCurrent(t *testing.T) {
 	outdated := fleetWith()
 	outdated.Status.Backlog.SampledAt.Time = time.Now().Add(-time.Hour)
 	for _, relay := range []*v1alpha1.OutboxRelay{outdated, fleetWith("BacklogKnown", "Unknown", "Suspended"), fleetWith("BacklogKnown", "False", "TableNotSampled")} {
-		row := rowOfFleet(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0])
+		row := new(fleetTable).row(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0])
 		assert.Equal(t, []string{"-/30s", "-", "-", "-"}, row[3:7])
 	}
 }

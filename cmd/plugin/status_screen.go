@@ -48,7 +48,7 @@ func fleetScreen(f fleetStatus, now time.Time, width int, coloured bool) []strin
 		[]string{""},
 		labelled("Fleet", identityLines(f, width)...),
 		labelled("Delivery", clipText(deliveryLine(f), width)),
-		labelled("Oldest event", fmt.Sprintf("%s (target %s)", secondsFigure(f.AgeSeconds), secondsFigure(new(int64(f.TargetSeconds))))),
+		labelled("Backlog age", fmt.Sprintf("%s (target %s)", secondsFigure(f.AgeSeconds), secondsFigure(new(int64(f.TargetSeconds))))),
 		labelled("Waiting", clipText(waitingLine(f), width)),
 		labelled("FAILED", countFigure(f.Failed, f.CountLimit)),
 		labelled("Blocked", blockedLines(f, width)...),

@@ -1,42 +1,55 @@
 package plugin
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
-
-	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-type fleetRow [10]string
+var (
+	fleetHeader = []string{"NAMESPACE", "NAME", "STATE", "LAG/TARGET", "WAITING", "FAILED", "BLOCKED", "EVENTS/S", "RELAYS", "REASON"}
+	wideHeader  = slices.Concat(fleetHeader, []string{"OLDEST", "DELIVERY", "ORDERING", "TABLE", "TOPIC", "VERSION"})
+)
 
-var fleetHeader = fleetRow{"NAMESPACE", "NAME", "STATE", "OLDEST/TARGET", "WAITING", "FAILED", "BLOCKED", "EVENTS/S", "RELAYS", "REASON"}
+// fleetTable remembers its widths, so that the rows that a watch appends stay under the header.
+type fleetTable struct {
+	coloured, isWide, skipsHeader bool
+	widths                        []int
+}
 
-func rowOfFleet(f fleetStatus) fleetRow {
-	return fleetRow{
+func (t *fleetTable) row(f fleetStatus) []string {
+	row := []string{
 		f.Namespace, f.Name, string(f.State), secondsFigure(f.AgeSeconds) + "/" + secondsFigure(new(int64(f.TargetSeconds))),
 		countFigure(f.Waiting, f.CountLimit), countFigure(f.Failed, f.CountLimit), countFigure(f.Blocked, f.CountLimit), rateFigure(f.EventsPerSecond),
 		fmt.Sprintf("%d/%s%s", f.ReadyRelays, desiredFigure(f.DesiredRelays), sparesNote(f.SpareRelays)), printable(f.Reason),
 	}
-}
-
-// fleetTable remembers its widths, so that the rows that a watch appends stay under the header.
-type fleetTable struct {
-	coloured  bool
-	hasHeader bool
-	widths    [len(fleetRow{})]int
+	if t.isWide {
+		for _, cell := range []string{secondsFigure(f.OldestUnsentSeconds), f.Delivery, f.Ordering, f.Table, f.relay.Spec.EffectiveTopic(), f.Version} {
+			row = append(row, printable(cmp.Or(cell, unknownFigure)))
+		}
+	}
+	return row
 }
 
 // lines starts with the header only the first time.
 func (t *fleetTable) lines(fleets []fleetStatus) (lines []string) {
-	t.widen(fleetHeader)
-	for _, f := range fleets {
-		t.widen(rowOfFleet(f))
+	header := fleetHeader
+	if t.isWide {
+		header = wideHeader
 	}
-	if !t.hasHeader {
-		lines, t.hasHeader = append(lines, t.line(fleetHeader)), true
+	if t.widths == nil {
+		t.widths = make([]int, len(header))
 	}
 	for _, f := range fleets {
-		line := t.line(rowOfFleet(f))
+		t.widen(t.row(f))
+	}
+	if !t.skipsHeader {
+		t.widen(header)
+		lines, t.skipsHeader = append(lines, t.line(header)), true
+	}
+	for _, f := range fleets {
+		line := t.line(t.row(f))
 		if t.coloured {
 			line = colourState(line, f.State)
 		}
@@ -45,23 +58,16 @@ func (t *fleetTable) lines(fleets []fleetStatus) (lines []string) {
 	return lines
 }
 
-func (t *fleetTable) widen(row fleetRow) {
+func (t *fleetTable) widen(row []string) {
 	for i, cell := range row {
 		t.widths[i] = max(t.widths[i], len(cell))
 	}
 }
 
-func (t *fleetTable) line(row fleetRow) string {
+func (t *fleetTable) line(row []string) string {
 	var line strings.Builder
 	for i, cell := range row {
 		fmt.Fprintf(&line, "%-*s  ", t.widths[i], cell)
 	}
 	return strings.TrimRight(line.String(), " ")
-}
-
-func noFleetsIn(scope fleet.Scope) string {
-	if scope.Namespaces[0] == "" {
-		return "There are no fleets in this cluster."
-	}
-	return "There are no fleets in namespace " + printable(strings.Join(scope.Namespaces, " or ")) + "."
 }

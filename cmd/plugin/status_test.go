@@ -49,7 +49,7 @@ func TestStatusListsWorstFirst(t *testing.T) {
 	out, err := run(t, "status", "-n", namespace)
 	require.NoError(t, err)
 	assert.Equal(t, []string{
-		"NAMESPACE NAME STATE OLDEST/TARGET WAITING FAILED BLOCKED EVENTS/S RELAYS REASON",
+		"NAMESPACE NAME STATE LAG/TARGET WAITING FAILED BLOCKED EVENTS/S RELAYS REASON",
 		namespace + " d Unknown -/30s - - - - 0/- NoStatus",
 		namespace + " c Behind 2m5s/30s 10,000+ 0 - 10 2/2 BacklogOverTarget",
 		namespace + " b FailedEvents 2s/30s 12 1,234 - 10 2/2 EventsFailed",
@@ -98,7 +98,7 @@ func TestStatusOfOneFleet(t *testing.T) {
 
 Fleet         table public.outbox at the URI in Secret database, topic events, version -
 Delivery      AtLeastOnce, in any order
-Oldest event  2m5s (target 30s)
+Backlog age   2m5s (target 30s)
 Waiting       10,000+
 FAILED        1,234
 Events/s      10

@@ -28,7 +28,7 @@ type statusWatch struct {
 	// shown has a fingerprint of what the user has seen of each fleet. It is nil before the first
 	// output.
 	shown           map[string]string
-	table           fleetTable
+	table           *fleetTable
 	frame, lastNote string
 }
 
@@ -36,9 +36,10 @@ func (v *statusView) watch(ctx context.Context, cluster *fleet.Cluster) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	_, isTerminal := terminalOf(v.out)
+	isForPeople := v.format == "text" || v.format == "wide"
 	w := &statusWatch{
-		statusView: v, redraws: isTerminal && v.format == "text" && os.Getenv("TERM") != "dumb",
-		relays: map[string][]*v1alpha1.OutboxRelay{}, lost: map[string]bool{},
+		statusView: v, redraws: isTerminal && isForPeople && os.Getenv("TERM") != "dumb",
+		relays: map[string][]*v1alpha1.OutboxRelay{}, lost: map[string]bool{}, table: v.newTable(),
 	}
 	snapshots := cluster.WatchFleets(ctx, v.scope.Namespaces, v.name)
 	absent := fleet.FollowOperators(ctx, func() *fleet.Cluster { return cluster }, v.scope)
@@ -103,7 +104,11 @@ func (w *statusWatch) show(fleets []fleetStatus) error {
 	}
 	w.shown = now
 	for key := range before {
-		if _, exists := now[key]; !exists {
+		switch _, exists := now[key]; {
+		case exists:
+		case w.selector != "":
+			w.note(key + " was deleted, or no longer matches the selector.")
+		default:
 			w.note(key + " was deleted.")
 		}
 	}
@@ -111,14 +116,14 @@ func (w *statusWatch) show(fleets []fleetStatus) error {
 		return w.redraw(fleets)
 	}
 	if before == nil && len(fleets) == 0 {
-		w.note(noFleetsIn(w.scope))
+		w.note(w.noFleets())
 	}
 	return w.appendChanges(changed)
 }
 
 func (w *statusWatch) fingerprint(f fleetStatus) string {
-	if w.name == "" && w.format == "text" {
-		return fmt.Sprint(rowOfFleet(f))
+	if w.showsTable() {
+		return fmt.Sprint(w.table.row(f))
 	}
 	return f.relay.ResourceVersion + f.Reason
 }
@@ -127,8 +132,10 @@ func (w *statusWatch) appendChanges(changed []fleetStatus) error {
 	switch {
 	case len(changed) == 0:
 		return nil
-	case w.format == "text" && w.name == "":
+	case w.showsTable():
 		return writeScreenLines(w.out, w.table.lines(changed))
+	case w.format == "name":
+		return writeScreenLines(w.out, w.lines(changed))
 	case w.format == "text":
 		return writeScreenLines(w.out, append(w.lines(changed), ""))
 	}

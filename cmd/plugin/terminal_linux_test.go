@@ -56,6 +56,24 @@ func TestTerminalGetsColoursAndRedraws(t *testing.T) {
 	c.expect(`(?s)\x1b\[H.*\x1b\[H.*NAMESPACE.*/a was deleted`)
 }
 
+func TestDryRunDoesNotAskOnATerminal(t *testing.T) {
+	o := newPlayedOperator(t)
+	c, keyboard := startOnTerminal(t, o.args("--dry-run")...)
+	fmt.Fprintln(keyboard, "y")
+	o.count(3)
+	c.expect(`No event was replayed \(dry run\)`)
+	require.NoError(t, c.wait())
+	assert.NotContains(t, c.text(), "[y/N]")
+	assert.Empty(t, o.replays())
+}
+
+func TestWideWatchRedrawsATerminal(t *testing.T) {
+	t.Setenv("TERM", "xterm")
+	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", nil)
+	c, _ := startOnTerminal(t, "status", "-w", "-o", "wide", "-n", relay.Namespace)
+	c.expect(`(?s)^\x1b\[H.*OLDEST.*public.outbox`)
+}
+
 func TestReplayAsksOnATerminal(t *testing.T) {
 	o := newPlayedOperator(t)
 	ask := func() (*liveCommand, io.Writer) {

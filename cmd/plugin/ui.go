@@ -14,7 +14,8 @@ import (
 )
 
 func newUI(connect connector) *cobra.Command {
-	options := ui.Options{Connect: connect}
+	var selected selection
+	options := ui.Options{Connect: selected.narrow(connect)}
 	var address string
 	var noBrowser, noToken bool
 	c := &cobra.Command{
@@ -58,6 +59,7 @@ Anything you do on the page uses your own permissions.`,
 	c.Flags().BoolVar(&options.ReadOnly, "read-only", false, "refuse to suspend, resume, replay and discard")
 	c.Flags().BoolVar(&noBrowser, "no-browser", false, "print the address without opening a browser")
 	c.Flags().BoolVar(&noToken, "no-token", false, "leave the random token out of the address, so that every user of this computer can use the page")
+	selected.addFlags(c, showAllNamespaces)
 	return c
 }
 

@@ -54,6 +54,22 @@ func TestUIServesWithItsFlags(t *testing.T) {
 	require.Contains(t, lines.Text(), `"flags":["--kubeconfig","`+kubeconfig+`","--as","ada","--as-group","system:masters"],"readOnly":true`)
 }
 
+func TestUIShowsTheSelectedFleets(t *testing.T) {
+	shop, depot := labelledFleets(t)
+	kubeconfig := plugintest.Kubeconfig(t, "admin", "system:masters")
+	response, err := http.Get(startUI(t, "--kubeconfig", kubeconfig, "--no-browser", "-n", shop, "-A", "-l", "team="+shop) + "api/stream")
+	require.NoError(t, err)
+	defer response.Body.Close()
+	defer time.AfterFunc(patience, func() { response.Body.Close() }).Stop()
+	var seen string
+	for lines := bufio.NewScanner(response.Body); !strings.Contains(seen, depot+"/stock") && lines.Scan(); {
+		seen += lines.Text()
+	}
+	require.Contains(t, seen, depot+"/stock")
+	require.Contains(t, seen, shop+"/orders")
+	require.NotContains(t, seen, shop+"/mails")
+}
+
 func TestUIAnswersOnlyWithItsToken(t *testing.T) {
 	args := []string{"--kubeconfig", plugintest.Kubeconfig(t, "admin", "system:masters"), "--no-browser"}
 	split := regexp.MustCompile(`^(http://[^/]+/)(\w{26,}/)$`).FindStringSubmatch

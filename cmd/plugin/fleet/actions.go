@@ -53,7 +53,11 @@ func (c *Cluster) resize(ctx context.Context, key client.ObjectKey, spec map[str
 	relay.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("OutboxRelay"))
 	relay.SetNamespace(key.Namespace)
 	relay.SetName(key.Name)
-	if err := c.Client.Patch(ctx, relay, client.RawPatch(types.MergePatchType, patch)); err != nil {
+	var options []client.PatchOption
+	if c.DryRunsPatches {
+		options = append(options, client.DryRunAll)
+	}
+	if err := c.Client.Patch(ctx, relay, client.RawPatch(types.MergePatchType, patch), options...); err != nil {
 		return Size{}, c.explainFleet(ctx, key, err)
 	}
 	var result struct {

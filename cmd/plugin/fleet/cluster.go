@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes"
@@ -31,8 +32,12 @@ type Cluster struct {
 	Config     *rest.Config
 	// Namespace is that of --namespace, or else of the kubeconfig's context.
 	Namespace string
-	// NamespaceIsExplicit: the user gave --namespace.
-	NamespaceIsExplicit bool
+	// NamespaceIsExplicit: the user gave --namespace or, with NamespaceIsInName, NAMESPACE/NAME.
+	NamespaceIsExplicit, NamespaceIsInName bool
+	// Selector limits the fleets that are listed and watched.
+	Selector labels.Selector
+	// DryRunsPatches makes the API server validate the changes of a fleet without storing them.
+	DryRunsPatches bool
 	// Context is the name of the kubeconfig's context, or empty inside a pod.
 	Context string
 
@@ -66,7 +71,7 @@ func Connect(rules *clientcmd.ClientConfigLoadingRules, overrides *clientcmd.Con
 
 // New makes the clients. It sends no request.
 func New(config *rest.Config) (c *Cluster, err error) {
-	c = &Cluster{Config: rest.CopyConfig(config), Namespace: "default"}
+	c = &Cluster{Config: rest.CopyConfig(config), Namespace: "default", Selector: labels.Everything()}
 	c.Config.QPS, c.Config.Burst, c.Config.UserAgent = 50, 100, "kubectl-relayfleet"
 	c.Config.WarningHandler = rest.NewWarningWriter(os.Stderr, rest.WarningWriterOptions{Deduplicate: true})
 	c.Config.Wrap(func(next http.RoundTripper) http.RoundTripper {

@@ -50,7 +50,11 @@ func (c *Cluster) explainFleet(ctx context.Context, key client.ObjectKey, err er
 	default:
 		return c.Explain(err)
 	}
-	if others := c.otherNamespacesWith(ctx, key); len(others) > 0 {
+	switch others := c.otherNamespacesWith(ctx, key); {
+	case len(others) == 0:
+	case c.NamespaceIsInName:
+		sentence += "; to use the fleet of that name elsewhere, write " + strings.Join(others, "/"+key.Name+" or ") + "/" + key.Name
+	default:
 		sentence += "; to use the fleet of that name elsewhere, add -n " + strings.Join(others, " or -n ")
 	}
 	return explainedError{sentence, err}

@@ -98,12 +98,12 @@ func (c *Cluster) hasOlderCRDs(ctx context.Context) bool {
 	return err == nil && strings.Contains(string(document), `"observedGeneration"`) && !strings.Contains(string(document), newestSchemaField)
 }
 
-// List reads the fleets of a scope.
+// List reads the fleets of a scope that match the Selector.
 func (c *Cluster) List(ctx context.Context, scope Scope) ([]v1alpha1.OutboxRelay, error) {
 	var all []v1alpha1.OutboxRelay
 	for _, namespace := range scope.Namespaces {
 		var list v1alpha1.OutboxRelayList
-		if err := c.Client.List(ctx, &list, client.InNamespace(namespace)); err != nil {
+		if err := c.Client.List(ctx, &list, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: c.Selector}); err != nil {
 			return nil, c.Explain(err)
 		}
 		all = append(all, list.Items...)

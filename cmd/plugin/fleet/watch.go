@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -29,11 +30,13 @@ func IsPermanent(err error) bool {
 	return apierrors.IsUnauthorized(err) || apierrors.IsForbidden(err) || apierrors.IsNotFound(err)
 }
 
-// WatchFleets sends a snapshot after every change, until ctx ends. An empty name means all fleets.
+// WatchFleets sends a snapshot after every change, until ctx ends. An empty name means all fleets
+// that match the Selector.
 func (c *Cluster) WatchFleets(ctx context.Context, namespaces []string, name string) <-chan Snapshot[*v1alpha1.OutboxRelay] {
 	snapshots := make(chan Snapshot[*v1alpha1.OutboxRelay])
 	for _, namespace := range namespaces {
-		go watcher[*v1alpha1.OutboxRelay]{c, &v1alpha1.OutboxRelayList{}, client.ObjectKey{Namespace: namespace, Name: name}, snapshots}.run(ctx)
+		key := client.ObjectKey{Namespace: namespace, Name: name}
+		go watcher[*v1alpha1.OutboxRelay]{c, &v1alpha1.OutboxRelayList{}, key, c.Selector, snapshots}.run(ctx)
 	}
 	return snapshots
 }
@@ -41,7 +44,7 @@ func (c *Cluster) WatchFleets(ctx context.Context, namespaces []string, name str
 // WatchReplay sends a snapshot after every change of one replay, until ctx ends.
 func (c *Cluster) WatchReplay(ctx context.Context, key client.ObjectKey) <-chan Snapshot[*v1alpha1.OutboxReplay] {
 	snapshots := make(chan Snapshot[*v1alpha1.OutboxReplay])
-	go watcher[*v1alpha1.OutboxReplay]{c, &v1alpha1.OutboxReplayList{}, key, snapshots}.run(ctx)
+	go watcher[*v1alpha1.OutboxReplay]{c, &v1alpha1.OutboxReplayList{}, key, labels.Everything(), snapshots}.run(ctx)
 	return snapshots
 }
 
@@ -51,6 +54,7 @@ type watcher[T client.Object] struct {
 	cluster   *Cluster
 	emptyList client.ObjectList
 	key       client.ObjectKey
+	selector  labels.Selector
 	snapshots chan<- Snapshot[T]
 }
 
@@ -74,7 +78,7 @@ func (w watcher[T]) run(ctx context.Context) {
 
 // listAndWatch returns nil when the API server ends the watch, as it does after at most an hour.
 func (w watcher[T]) listAndWatch(ctx context.Context) error {
-	options := []client.ListOption{client.InNamespace(w.key.Namespace)}
+	options := []client.ListOption{client.InNamespace(w.key.Namespace), client.MatchingLabelsSelector{Selector: w.selector}}
 	if w.key.Name != "" {
 		options = append(options, client.MatchingFields{metav1.ObjectNameField: w.key.Name})
 	}

@@ -205,7 +205,7 @@ func testReplay(t *testing.T, chromium browser) {
 	relay.Status.Backlog.Failed = new(int64(maxGroupedEvents + 5))
 	require.NoError(t, plugintest.Admin.Status().Update(t.Context(), relay))
 	b.shows("#failed", "Only the oldest 1,000 events are grouped")
-	b.shows(".tiles", "Backlog\n1,512", "1,500 blocked, oldest 10 min")
+	b.shows(".tiles", "Backlog\n1,512", "1,500 blocked, oldest unsent 10 min", "Backlog age / target")
 	b.shows("#replays", "admin\t"+hostile+"\tComplete 2 of 2 replayed", hostile+"\tby another user")
 	for _, section := range []string{"#problems", "#scaling", "#failed"} {
 		b.shows(section, hostile)

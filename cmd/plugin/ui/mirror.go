@@ -10,6 +10,7 @@ import (
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
@@ -36,11 +37,11 @@ type health struct {
 }
 
 func mirrorFleets(ctx context.Context, l *login, namespace string) *mirror {
-	return startMirror(ctx, l, &v1alpha1.OutboxRelay{}, customSource(l, namespace, &v1alpha1.OutboxRelayList{}))
+	return startMirror(ctx, l, &v1alpha1.OutboxRelay{}, customSource(l, namespace, l.cluster().Selector, &v1alpha1.OutboxRelayList{}))
 }
 
 func mirrorReplays(ctx context.Context, l *login, namespace string) *mirror {
-	return startMirror(ctx, l, &v1alpha1.OutboxReplay{}, customSource(l, namespace, &v1alpha1.OutboxReplayList{}))
+	return startMirror(ctx, l, &v1alpha1.OutboxReplay{}, customSource(l, namespace, labels.Everything(), &v1alpha1.OutboxReplayList{}))
 }
 
 func mirrorPods(ctx context.Context, l *login, key client.ObjectKey) *mirror {
@@ -62,14 +63,14 @@ type source struct {
 	watch cache.WatchFuncWithContext
 }
 
-func customSource(l *login, namespace string, empty client.ObjectList) source {
+func customSource(l *login, namespace string, selector labels.Selector, empty client.ObjectList) source {
 	return source{
 		list: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 			list := empty.DeepCopyObject().(client.ObjectList)
-			return list, l.cluster().Client.List(ctx, list, &client.ListOptions{Namespace: namespace, Raw: &options})
+			return list, l.cluster().Client.List(ctx, list, &client.ListOptions{Namespace: namespace, LabelSelector: selector, Raw: &options})
 		},
 		watch: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
-			return l.cluster().Client.Watch(ctx, empty, &client.ListOptions{Namespace: namespace, Raw: &options})
+			return l.cluster().Client.Watch(ctx, empty, &client.ListOptions{Namespace: namespace, LabelSelector: selector, Raw: &options})
 		},
 	}
 }

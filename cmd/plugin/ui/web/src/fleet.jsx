@@ -16,7 +16,7 @@ export const Fleet = ({ name, parts }) => (
     {parts.fleet ? <Details key={parts.fleet.uid} {...parts} /> : (
       <>
         <h1>{name}</h1>
-        <p class="card empty" role="alert">This fleet does not exist, or is outside the namespaces of this page. It may have been deleted.</p>
+        <p class="card empty" role="alert">This fleet does not exist, or is outside the namespaces or the label selector of this page. It may have been deleted.</p>
       </>
     )}
   </>
@@ -80,8 +80,8 @@ const Tile = ({ label, note, children }) => (
 
 const Figures = ({ fleet, now }) => (
   <dl class="tiles">
-    <Tile label="Age / target" note={fleet.sampledAt && `sampled ${since(fleet.sampledAt, now)} ago`}><Age fleet={fleet} /></Tile>
-    <Tile label="Backlog" note={fleet.blocked > 0 && <span class="over">{count(fleet.blocked, fleet.countLimit)} blocked, oldest {duration(fleet.oldestUnsentSeconds)}</span>}>
+    <Tile label="Backlog age / target" note={fleet.sampledAt && `sampled ${since(fleet.sampledAt, now)} ago`}><Age fleet={fleet} /></Tile>
+    <Tile label="Backlog" note={fleet.blocked > 0 && <span class="over">{count(fleet.blocked, fleet.countLimit)} blocked, oldest unsent {duration(fleet.oldestUnsentSeconds)}</span>}>
       <Backlog fleet={fleet} />
     </Tile>
     <Tile label="Events/s">{number(fleet.eventsPerSecond)}</Tile>
@@ -108,7 +108,7 @@ function LastHour({ fleet, decisions, now }) {
     <Card id="history" title="Last hour" action={fleet.history && legend}>
       {fleet.history ? (
         <div class="charts">
-          {chart("Age of the oldest event, s", age, fleet.targetSeconds)}
+          {chart("Backlog age, s", age, fleet.targetSeconds)}
           {chart("Events per second", rate)}
           {chart("Ready relays", relays)}
         </div>

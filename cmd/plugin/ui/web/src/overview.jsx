@@ -72,7 +72,7 @@ function Fleets({ fleets }) {
   const columns = [
     { title: "Fleet", class: "lead name", cell: (f) => <><Link to={{ fleet: keyOf(f) }}>{f.name}</Link><small>{f.namespace}</small></> },
     { title: "State", class: "lead", cell: (f) => <><State state={f.state} />{f.state !== "Publishing" && <small class="clamp" title={f.message}>{f.reason}: {f.message}</small>}</> },
-    { title: "Age / target", class: "number", cell: (f) => <Age fleet={f} /> },
+    { title: "Backlog age / target", class: "number", cell: (f) => <Age fleet={f} /> },
     { title: "Backlog", class: "number", cell: (f) => <><Backlog fleet={f} />{f.blocked > 0 && <small class="over">{count(f.blocked, f.countLimit)} blocked</small>}</> },
     { title: "FAILED", class: "number", cell: (f) => <span class={f.failed ? "over" : ""}>{count(f.failed, f.countLimit)}</span> },
     { title: "Events/s, last hour", class: "number double", cell: (f) => <>{number(f.eventsPerSecond)}<Sparkline history={f.history} now={now} /></> },
