@@ -40,4 +40,4 @@ go -C hack/licences run .
 sed -i -E "s|newName: .*|newName: $REGISTRY/relayfleet|; s|newTag: .*|newTag: $VERSION|" config/{install,namespaced}/kustomization.yaml
 hack/chart/generate.sh
 sed -i -E "s#https://[^ \"']+(/releases/(latest/)?download/|//config/)#$REPOSITORY\1#; s#(/releases/download/|\?ref=)v[0-9][[:alnum:].-]*#\1$VERSION#" \
-	README.md docs/operations/{install,upgrade}.md
+	README.md docs/operations/{install,upgrade}.md docs/guides/gitops.md

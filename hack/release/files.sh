@@ -19,6 +19,8 @@ write_manifests() {
 	kubectl kustomize config/install/crd >"$FILES/crds.yaml"
 }
 
+write_schemas() { go run ./hack/schemas "$FILES"; }
+
 package_chart() {
 	cp -RL config/chart "$WORK/chart"
 	sed -i -E "s|^(  repository: ).*/relayfleet\$|\1$IMAGE|" "$WORK/chart/values.yaml"

@@ -60,6 +60,7 @@ func (r release) decode(t *testing.T, script string, into any) {
 
 func (r release) testFiles(t *testing.T) {
 	want := append(sboms(), "install.yaml", "crds.yaml", "relayfleet-chart.tgz", "image.txt", "krew.yaml", "notes.md")
+	want = append(want, schemaFiles...)
 	for _, p := range platforms() {
 		want = append(want, p.archive())
 	}
