@@ -1,6 +1,6 @@
 # The supported versions. Tests run on both ends of each range: see docs/operations/upgrade.md.
 kubernetes:
-  oldest: "1.34"
+  oldest: "1.33"
   newest: "1.37"
 postgresql:
   oldest: "15"

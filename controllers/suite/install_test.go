@@ -68,6 +68,7 @@ func TestSupportedVersionsMatchTheManualAndTheAPIServer(t *testing.T) {
 			string(must(os.ReadFile("../../docs/operations/upgrade.md"))))
 	}
 	oldest, newest := supported["kubernetes"].Oldest, supported["kubernetes"].Newest
+	require.Contains(t, string(must(os.ReadFile("../../docs/operations/install.md"))), "Kubernetes ["+oldest+" or newer]")
 	server, err := discovery.NewDiscoveryClientForConfigOrDie(adminConfig).ServerVersion()
 	require.NoError(t, err)
 	running := utilversion.MustParseGeneric(server.GitVersion).WithPatch(0)
