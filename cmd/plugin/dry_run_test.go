@@ -46,7 +46,7 @@ func TestDoubtfulDryRunIsRefused(t *testing.T) {
 		"--as ada --as-group --dry-run":  "has no value",
 	} {
 		_, err := run(t, o.args(strings.Fields("--execute --timeout=1s "+flags)...)...)
-		assert.ErrorContains(t, err, want, flags)
+		require.ErrorContains(t, err, want, flags)
 	}
 	assert.Empty(t, o.replays())
 }
