@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"net"
@@ -21,6 +22,8 @@ import (
 type Listener struct {
 	// Name must be unique and in capital letters.
 	Name string
+	// Host is the address to listen on. The default is loopback.
+	Host string
 	// Server is the brokers' certificate. Without it the listener is plaintext.
 	Server authority.Pair
 	// ClientCA, in PEM, makes the brokers require client certificates.
@@ -58,7 +61,7 @@ func (c *Cluster) ListenerAddresses(name string) []string {
 
 func (c *Cluster) listenerAddress(broker, i int) string {
 	port := strconv.Itoa(c.hostPort(broker) + ownPorts + i)
-	return net.JoinHostPort(service.Loopback, port)
+	return net.JoinHostPort(cmp.Or(c.state.Options.Listeners[i].Host, service.Loopback), port)
 }
 
 func (l Listener) protocol() string {
@@ -173,7 +176,7 @@ func (c *Cluster) allowKeys() string {
 }
 
 func (l Listener) equals(o Listener) bool {
-	return l.Name == o.Name && slices.Equal(l.Mechanisms, o.Mechanisms) && maps.Equal(l.Users, o.Users) &&
+	return l.Name == o.Name && l.Host == o.Host && slices.Equal(l.Mechanisms, o.Mechanisms) && maps.Equal(l.Users, o.Users) &&
 		bytes.Equal(l.Server.Certificate, o.Server.Certificate) && bytes.Equal(l.ClientCA, o.ClientCA) &&
 		bytes.Equal(l.Tokens.Keys, o.Tokens.Keys) && l.MaxReauth == o.MaxReauth && slices.Equal(l.Advertised, o.Advertised)
 }

@@ -6,6 +6,26 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// Allow grants a user operations such as "Write" on one resource of a type such as "topic". It
+// needs brokers with an authorizer.
+func (c Cluster) Allow(user, resourceType, name string, operations []string) error {
+	acls := sarama.ResourceAcls{Resource: sarama.Resource{ResourceName: name, ResourcePatternType: sarama.AclPatternLiteral}}
+	if err := acls.ResourceType.UnmarshalText([]byte(resourceType)); err != nil {
+		return err
+	}
+	for _, operation := range operations {
+		rule := sarama.Acl{Principal: "User:" + user, Host: "*", PermissionType: sarama.AclPermissionAllow}
+		if err := rule.Operation.UnmarshalText([]byte(operation)); err != nil {
+			return err
+		}
+		acls.Acls = append(acls.Acls, &rule)
+	}
+	if err := c.withAdmin(func(admin sarama.ClusterAdmin) error { return admin.CreateACLs([]*sarama.ResourceAcls{&acls}) }); err != nil {
+		return fmt.Errorf("allow %s %s to user %s: %w", resourceType, name, user, err)
+	}
+	return nil
+}
+
 // Forbid denies a user one operation on a topic, or all, and allows it the others. It needs brokers
 // with an authorizer.
 func (c Cluster) Forbid(user, topic string, operation sarama.AclOperation) error {
