@@ -21,7 +21,7 @@ const minLoggedStall = 2 * time.Second
 // credential.
 func Logs(log *slog.Logger, defaultTopic string) pipeline.Observer {
 	return pipeline.Observers(logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log), logAudit(log),
-		logRegistry(log), logUnpublished(log), logRole(log))
+		logRegistry(log), logUnpublished(log), logRole(log), logExpiredClaims(log), logTakenShards(log))
 }
 
 // logEachBatch logs the size and duration of each step of a batch, but no key or payload. An idle
@@ -224,6 +224,34 @@ func logRole(log *slog.Logger) pipeline.Observer {
 		} else {
 			log.Info("relay is no longer a spare", "shards", n.Owned)
 		}
+	}
+}
+
+// logExpiredClaims reports the takeover of claims in rows. It sums up repeats, because a lease that
+// is too short can expire with every batch.
+func logExpiredClaims(log *slog.Logger) pipeline.Observer {
+	takeovers := &repeatedLine{write: func(counts []int) { log.Warn("expired claims taken over", "events", counts[0]) }}
+	return func(notice pipeline.Notice) {
+		if n, ok := notice.(pipeline.Claimed); ok && n.Batch.Reclaimed > 0 {
+			takeovers.add(n.Batch.Reclaimed)
+		}
+	}
+}
+
+// logTakenShards reports that the relay owns more shards than before. It names no cause, because a
+// free lock does not show whether its owner has stopped, died or outlasted its lease. It gets its
+// notices from one goroutine, once a second.
+func logTakenShards(log *slog.Logger) pipeline.Observer {
+	owned := 0
+	return func(notice pipeline.Notice) {
+		n, ok := notice.(pipeline.ShardsCounted)
+		if !ok {
+			return
+		}
+		if n.Owned > owned {
+			log.Info("free shards taken over", "shards", n.Owned-owned, "owned", n.Owned)
+		}
+		owned = n.Owned
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -65,7 +66,7 @@ func TestPostponedEventThatMayBePublishedIsLoggedAsUnknown(t *testing.T) {
 
 func TestChangeOfRoleIsLoggedOnce(t *testing.T) {
 	var text bytes.Buffer
-	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+	observe := logRole(slog.New(slog.NewTextHandler(&text, nil)))
 	observe(pipeline.ShardsCounted{})
 	observe(pipeline.ShardsCounted{Owned: 32})
 	require.Empty(t, text.String())
@@ -73,4 +74,32 @@ func TestChangeOfRoleIsLoggedOnce(t *testing.T) {
 		observe(n)
 	}
 	require.Regexp(t, `^.*INFO msg="relay is a spare.*\n.*INFO msg="relay is no longer a spare" shards=16\n$`, text.String())
+}
+
+func TestExpiredClaimsAreLoggedAtOnceAndThenSummedUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var text bytes.Buffer
+		observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+		events := []event.Event{{Key: []byte("private"), Payload: []byte("private")}, {}, {}}
+		observe(pipeline.Claimed{Batch: event.Batch{Events: events}})
+		require.Empty(t, text.String())
+		for range 1000 {
+			observe(pipeline.Claimed{Batch: event.Batch{Events: events, Reclaimed: 2}})
+		}
+		const line = `\S+ level=WARN msg="expired claims taken over" events=`
+		require.Regexp(t, "^"+line+"2\n$", text.String())
+		time.Sleep(3 * time.Minute)
+		synctest.Wait()
+		require.Regexp(t, "^"+line+"2\n"+line+"1998\n$", text.String())
+	})
+}
+
+func TestShardsAreLoggedOnlyWhenTheRelayGainsSome(t *testing.T) {
+	var text bytes.Buffer
+	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+	for _, owned := range []int{0, 16, 16, 11, 11, 32, 32} {
+		observe(pipeline.ShardsCounted{Owned: owned})
+	}
+	const line = `\S+ level=INFO msg="free shards taken over" `
+	require.Regexp(t, "^"+line+"shards=16 owned=16\n"+line+"shards=21 owned=32\n$", text.String())
 }

@@ -104,7 +104,7 @@ func NewMetrics() *Metrics {
 func (m *Metrics) tableGauges() tableGauges {
 	g := tableGauges{
 		sampledAt:      m.gauge("table_looked_at_timestamp_seconds", "Time of the backlog sample that the other table metrics show."),
-		oldestEligible: m.gauge("table_oldest_eligible_age_seconds", "Time since the oldest claimable row became due; 0 when there is none."),
+		oldestEligible: m.gauge("table_oldest_eligible_age_seconds", "The backlog age: how long the oldest event that can be published has waited; 0 without one."),
 		oldestUnsent:   m.gauge("table_oldest_unsent_age_seconds", "Age of the oldest row that is neither SENT nor FAILED; 0 when there is none."),
 		eligible:       m.gauge("table_eligible_rows", "Rows that could be claimed; counting stops at a cap."),
 		claimed:        m.gauge("table_claimed_rows", "Rows claimed by any relay; counting stops at a cap. 0 with claims by shard."),

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"net"
+	"regexp"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -105,6 +106,8 @@ func TestFrozenRelayLosesShardsAfterLeaseAndSendsNothingOld(t *testing.T) {
 	require.Eventually(t, func() bool { return second.ownedShards() > 0 }, soon, often)
 	require.Greater(t, time.Since(frozenAt), f.Settings.Lease()/2, "a frozen relay keeps its shards for a lease after its last heartbeat")
 	f.requireDelivered()
+	tookAll := regexp.MustCompile(`"free shards taken over".*"owned":32`)
+	require.Eventually(t, func() bool { return tookAll.MatchString(second.log()) }, soon, often)
 
 	require.NoError(t, first.Thaw())
 	second.stop()

@@ -68,6 +68,7 @@ func (f *fleet) freezeBeyondLease(first *relay) (refused int64) {
 	second := f.start()
 	second.awaitReclaimed(len(held))
 	require.Eventually(f.t, func() bool { return f.count("status <> 'SENT'") == 0 }, soon, often)
+	require.Regexp(f.t, `"expired claims taken over".*"events":[1-9]`, second.log())
 	digest := f.tableDigest()
 
 	const gaveUp = "outcomes not recorded"
