@@ -8,6 +8,7 @@
 //	                           holds back
 //	BENCH=pair make bench      the CPU time of a drain, against another build of the relay that
 //	                           drains at the same time
+//	BENCH=batches make bench   the rate and the cost of a drain by batch size
 //	BENCH=history make bench   the claim over 10 thousand, 1 and 5 million SENT rows
 //	BENCH=xmin make bench      the claim while a transaction is held open for 120 s
 //	BENCH=retention make bench claims while a relay deletes a million published rows
@@ -140,6 +141,14 @@
 //	          make one
 //	distance  a proxy adds 20 ms to each round trip to the broker: with batches of 25 events, and
 //	          with the default
+//
+// # BENCH=batches
+//
+// One running relay drains a backlog that is committed at once, at least once and without a
+// standby. The batch sizes take turns, by shard and in rows. The backlog has BENCH_EVENTS events,
+// but at most 500 batches. Statements and CPU time count from the commit until the last row is
+// settled, so neither the INSERT nor the relay's start is part of them. BENCH_RUNS is 3 and
+// BENCH_EVENTS 40000 if unset. The results are medians.
 //
 // # BENCH=pair
 //

@@ -112,20 +112,23 @@ func (o *relayProcess) ownedShards(ctx context.Context) (int, error) {
 	return strconv.Atoi(string(match[1]))
 }
 
+func (o *relayProcess) awaitReady(ctx context.Context) error {
+	return retry(ctx, func() error {
+		if isReady, err := o.relay.Ready(ctx); !isReady {
+			return errors.Join(fmt.Errorf("%s is not ready", o.relay.Name), err)
+		}
+		return nil
+	})
+}
+
 // awaitDivision waits until all members are ready, and every shard has an owner that keeps it.
 // On a calm table the division may be even, or leave some relays without shards.
 func (f *fleet) awaitDivision(ctx context.Context, s *services) error {
 	const steadyFor = 2 * time.Second // A relay notices a newcomer within 1.5 s.
-	err := retry(ctx, func() error {
-		for _, member := range f.members {
-			if isReady, err := member.relay.Ready(ctx); !isReady {
-				return errors.Join(fmt.Errorf("%s is not ready", member.relay.Name), err)
-			}
+	for _, member := range f.members {
+		if err := member.awaitReady(ctx); err != nil {
+			return err
 		}
-		return nil
-	})
-	if err != nil {
-		return err
 	}
 	var last []int
 	changed := time.Now()

@@ -53,6 +53,8 @@ func run(ctx context.Context, out, progress io.Writer) (err error) {
 		return b.withBroker(ctx, b.everyday)
 	case o.benchmark == paired:
 		return b.withBroker(ctx, b.pair)
+	case o.benchmark == byBatch:
+		return b.withBroker(ctx, b.batchSizes)
 	case o.benchmark == scaling:
 		return b.scaling(ctx)
 	default:

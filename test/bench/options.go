@@ -49,6 +49,7 @@ const (
 	everyday   = "everyday"
 	scaling    = "scaling"
 	paired     = "pair"
+	byBatch    = "batches"
 )
 
 // The parts by the name that BENCH_PARTS has.
@@ -87,6 +88,8 @@ func readOptions() (options, error) {
 		events, seconds, runs = 150_000, 0, 3 // Each measurement has its own length.
 	case scaling:
 		events, runs = 300_000, 3
+	case byBatch:
+		events, runs = 40_000, 3
 	case paired:
 		events, runs = 500_000, 7
 		if o.otherProgram == "" {
@@ -94,7 +97,7 @@ func readOptions() (options, error) {
 		}
 	default:
 		return o, fmt.Errorf("BENCH=%s: there is only %s", o.benchmark,
-			strings.Join([]string{everyday, scaling, byShard, history, heldXmin, retention, byKey, paired}, ", "))
+			strings.Join([]string{everyday, scaling, byShard, history, heldXmin, retention, byKey, paired, byBatch}, ", "))
 	}
 	compared := events
 	if o.peers {
