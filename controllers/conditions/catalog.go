@@ -337,18 +337,15 @@ var Catalog = []Condition{
 		Name: v1alpha1.ConditionLeaseSafe, Healthy: "True", Events: true,
 		Summary: "This condition shows whether a slow batch can finish within the [lease](../concepts.md#lease). " +
 			"A lease that is too short causes duplicates, but never loses an event. " +
-			"A longer one delays recovery from a frozen or disconnected relay, as shown in `status.lease.recoverySeconds`.\n\n" +
-			"The recommended lease is in `status.lease.shortestSafeSeconds`. " +
-			"It allows for one claim, two sends and two settles (a batch may have to wait for another), the longest recent process stall, " +
-			"and a margin of 20% of the lease (1 to 5 s). It does not count on renewals, which need a responsive database. " +
-			"The value rises immediately, and falls again 5 to 10 minutes after the last slow batch.",
+			"The condition compares it with `status.lease.shortestSafeSeconds`, " +
+			"as [Choose the lease and the batch size](../claim-loop.md#choose-the-lease-and-the-batch-size) explains.",
 		Reasons: []Reason{
-			{ReasonLeaseLongEnough, "True", "The lease covers the measured times.", "For faster recovery, you can lower it to `status.lease.shortestSafeSeconds`."},
+			{ReasonLeaseLongEnough, "True", "The lease covers the measured times.", ""},
 			{
 				ReasonLeaseTooShort, "False",
 				"A slow batch can outlast the lease.",
-				"Set `leaseDurationSeconds` to at least `status.lease.shortestSafeSeconds`, or speed up the step that `status.lease` shows to be slow. " +
-					"For claim and settle, look at the database; for send, at the broker; and for pause, at the node and `pod.resources.limits.cpu`.",
+				"Set `leaseDurationSeconds` to at least `status.lease.shortestSafeSeconds`, " +
+					"or [speed up the slow step](../claim-loop.md#choose-the-lease-and-the-batch-size) that `status.lease` shows.",
 			},
 			{ReasonNotReported, "Unknown", "No relay has reported latencies yet.", ""},
 		},
