@@ -59,7 +59,7 @@ func gaugeOf(name, help string, value func(fleetSnapshot) (float64, bool)) fleet
 }
 
 var fleetGauges = append([]fleetGauge{
-	gaugeOf("backlog_age_seconds", "Time since the oldest claimable row became due; the last known value while the backlog is unknown.",
+	gaugeOf("backlog_age_seconds", "How long the oldest event that can be published has waited; the last known value while the backlog is unknown.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.OldestEligibleAgeSeconds })),
 	gaugeOf("backlog_target_seconds", "The age above which the fleet grows.", ofScaling(func(s *v1alpha1.ScalingStatus) *int32 {
 		if s.Effective == nil {

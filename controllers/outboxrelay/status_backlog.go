@@ -38,19 +38,19 @@ func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) 
 	}
 	switch {
 	case sample.Backlog.OldestEligibleAgeSeconds <= limit:
-		set(metav1.ConditionTrue, conditions.ReasonWithinTarget, fmt.Sprintf("no row has been due for longer than the target of %.0f s", target))
+		set(metav1.ConditionTrue, conditions.ReasonWithinTarget, fmt.Sprintf("the backlog age is within the target of %.0f s", target))
 	case s.observation.Throttled():
 		set(metav1.ConditionFalse, conditions.ReasonRateLimited, fmt.Sprintf(
-			"the broker throttles the relays by a quota, and the oldest row has been due for longer than the target of %.0f s; the condition recovers at half of it", target))
+			"the broker throttles the relays by a quota, and the backlog age is above the target of %.0f s; the condition recovers at half of it", target))
 	case s.isRateLimited():
 		set(metav1.ConditionFalse, conditions.ReasonRateLimited, fmt.Sprintf(
-			"events wait for the rate limit of %d a second, and the oldest has been due for longer than the target of %.0f s; the condition recovers at half of it",
+			"events wait for the rate limit of %d a second, and the backlog age is above the target of %.0f s; the condition recovers at half of it",
 			s.relay.Spec.MaxEventsPerSecond, target))
 	case s.drainsAsPlanned(status, sample.Backlog.OldestEligibleAgeSeconds <= target):
 		set(metav1.ConditionFalse, conditions.ReasonCatchingUp, catchingUpMessage(*status.Scaling.EstimatedDrainSeconds))
 	default:
 		set(metav1.ConditionFalse, conditions.ReasonBacklogOverTarget, fmt.Sprintf(
-			"the oldest row has been due for longer than the target of %.0f s; the condition recovers at half of it", target))
+			"the backlog age is above the target of %.0f s; the condition recovers at half of it", target))
 	}
 }
 

@@ -222,7 +222,7 @@ func (in input) explain(v verdict) string {
 	if !in.hasLoad() {
 		return v.message
 	}
-	facts := fmt.Sprintf("oldest eligible row %s, target %s", seconds(max(0, in.sample.Backlog.OldestEligibleAge)), seconds(in.policy.TargetBacklogAge))
+	facts := fmt.Sprintf("backlog age %s, target %s", seconds(max(0, in.sample.Backlog.OldestEligibleAge)), seconds(in.policy.TargetBacklogAge))
 	if in.load.known {
 		published := in.load.published
 		if !in.history.BehindSince.IsZero() {

@@ -80,35 +80,35 @@ func TestDecide(t *testing.T) {
 		},
 		"a fleet that is too small grows to the required size, by at most four": {
 			overloaded, nil,
-			Decision{6, 6, "", BacklogOverTarget, "from 2 to 6 relays (oldest eligible row 74 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 7 relays)"},
+			Decision{6, 6, "", BacklogOverTarget, "from 2 to 6 relays (backlog age 74 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 7 relays)"},
 		},
 		"unknown throughput doubles the size": {
 			func() fleet { f := overloaded; f.relays, f.perRelay, f.watched = 5, 0, 45*time.Second; return f }(), asNewFleet,
-			Decision{10, 10, "", BacklogOverTarget, "from 5 to 10 relays (oldest eligible row 74 s, target 30 s; 12000 events/min arrive, 6000 are published)"},
+			Decision{10, 10, "", BacklogOverTarget, "from 5 to 10 relays (backlog age 74 s, target 30 s; 12000 events/min arrive, 6000 are published)"},
 		},
 		"a fleet that falls behind grows before the age is over the target": {
 			func() fleet { f := overloaded; f.age, f.waiting = 20*time.Second, 2000; return f }(), nil,
-			Decision{5, 5, "", BacklogOverTarget, "from 2 to 5 relays (oldest eligible row 20 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 5 relays)"},
+			Decision{5, 5, "", BacklogOverTarget, "from 2 to 5 relays (backlog age 20 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 5 relays)"},
 		},
 		"a fleet that is too large loses a quarter": {
 			oversized, nil,
-			Decision{6, 6, "", BacklogLow, "from 8 to 6 relays (oldest eligible row 2 s, target 30 s; 3600 events/min arrive, 3600 are published, which takes 2 relays)"},
+			Decision{6, 6, "", BacklogLow, "from 8 to 6 relays (backlog age 2 s, target 30 s; 3600 events/min arrive, 3600 are published, which takes 2 relays)"},
 		},
 		"the maximum limits": {
 			func() fleet { f := overloaded; f.relays, f.arrive, f.publish = 8, 900, 400; return f }(), nil,
-			Decision{10, 16, LimitMax, BacklogOverTarget, "from 8 to 16 relays (oldest eligible row 74 s, target 30 s; 54000 events/min arrive, 24000 are published, which takes 23 relays); limited to the maximum of 10"},
+			Decision{10, 16, LimitMax, BacklogOverTarget, "from 8 to 16 relays (backlog age 74 s, target 30 s; 54000 events/min arrive, 24000 are published, which takes 23 relays); limited to the maximum of 10"},
 		},
 		"keys limit": {
 			overloaded, func(s *Sample, _ *History) { s.Backlog.ActiveKeys = new(int64(3)) },
-			Decision{3, 6, LimitKeys, BacklogOverTarget, "from 2 to 6 relays (oldest eligible row 74 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 7 relays); limited to the 3 active keys"},
+			Decision{3, 6, LimitKeys, BacklogOverTarget, "from 2 to 6 relays (backlog age 74 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 7 relays); limited to the 3 active keys"},
 		},
 		"a size is not called enough if the load takes more": {
 			func() fleet { f := overloaded; f.age, f.arrive, f.waiting = 2*time.Second, 100, 200; return f }(), nil,
-			Decision{2, 2, "", WithinTarget, "the size stays 2 while the backlog is within its target (oldest eligible row 2 s, target 30 s; 6000 events/min arrive, 6000 are published)"},
+			Decision{2, 2, "", WithinTarget, "the size stays 2 while the backlog is within its target (backlog age 2 s, target 30 s; 6000 events/min arrive, 6000 are published)"},
 		},
 		"between low and target nothing changes": {
 			func() fleet { f := oversized; f.age, f.watched = 20*time.Second, 30*time.Second; return f }(), nil,
-			Decision{8, 8, "", WithinTarget, "a size of 8 is enough (oldest eligible row 20 s, target 30 s; 3600 events/min arrive, 3600 are published, which takes 2 relays)"},
+			Decision{8, 8, "", WithinTarget, "a size of 8 is enough (backlog age 20 s, target 30 s; 3600 events/min arrive, 3600 are published, which takes 2 relays)"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -255,7 +255,7 @@ func TestHoldRules(t *testing.T) {
 			d := Decide(noon, policy, s, h)
 			require.Equal(t, tc.reason, d.Reason, d.Message)
 			require.Equal(t, tc.fleet.relays, d.Desired)
-			require.Equal(t, tc.message, regexp.MustCompile(` \(oldest eligible row .*\)`).ReplaceAllString(d.Message, ""))
+			require.Equal(t, tc.message, regexp.MustCompile(` \(backlog age .*\)`).ReplaceAllString(d.Message, ""))
 		})
 	}
 }
@@ -382,7 +382,7 @@ func TestInsertCounterResetMakesRatesUnknown(t *testing.T) {
 	t.Parallel()
 	s, h := overloaded.atNoon(func(s *Sample, _ *History) { s.Backlog.Inserted = new(int64(5)) })
 	d := Decide(noon, policy, s, h)
-	require.Equal(t, "from 2 to 4 relays (oldest eligible row 74 s, target 30 s)", d.Message, "without rates it doubles")
+	require.Equal(t, "from 2 to 4 relays (backlog age 74 s, target 30 s)", d.Message, "without rates it doubles")
 }
 
 // Relays are added to an overloaded fleet and have been ready for three minutes.

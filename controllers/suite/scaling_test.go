@@ -27,7 +27,7 @@ func TestSizeFollowsBacklogAge(t *testing.T) {
 	f.startOperator()
 	f.markDeployed(1)
 	got := f.waitForDesired(2)
-	require.Equal(t, "from 1 to 2 relays (oldest eligible row 90 s, target 30 s)", got.Status.Scaling.Message)
+	require.Equal(t, "from 1 to 2 relays (backlog age 90 s, target 30 s)", got.Status.Scaling.Message)
 	require.NotNil(t, got.Status.Scaling.LastScaleTime)
 	require.Eventually(t, func() bool { return *f.deployment().Spec.Replicas == 2 }, waitTimeout, waitInterval)
 

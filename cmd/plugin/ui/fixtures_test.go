@@ -41,7 +41,7 @@ func exampleFleet(t *testing.T, namespace, name string, perSecond int64, change 
 }
 
 // The reasons and messages of the examples are the operator's.
-const overTarget = "the oldest row has been due for longer than the target of 30 s; the condition recovers at half of it"
+const overTarget = "the backlog age is above the target of 30 s; the condition recovers at half of it"
 
 func setFailed(r *v1alpha1.OutboxRelay, count int64) {
 	r.Status.Backlog.Failed = &count
@@ -78,7 +78,7 @@ func setBusy(r *v1alpha1.OutboxRelay) {
 	r.Status.Backlog.OldestEligibleAgeSeconds, r.Status.Backlog.Eligible, r.Status.ReadyReplicas = new(int64(74)), new(int64(10_000)), new(int32(4))
 	r.Status.Scaling = &v1alpha1.ScalingStatus{
 		DesiredReplicas: new(int32(4)), Reason: "CatchingUp", EstimatedDrainSeconds: new(int64(305)),
-		Message: "the backlog drains as planned; oldest eligible row 74 s, target 30 s; 69600 events/min arrive, 91200 are published",
+		Message: "the backlog drains as planned; backlog age 74 s, target 30 s; 69600 events/min arrive, 91200 are published",
 		Recent: []v1alpha1.ScaleChange{
 			{Time: minutesAgo(10), From: 3, To: 4, Reason: "BacklogOverTarget"}, {Time: minutesAgo(27), From: 2, To: 3, Reason: "BacklogOverTarget"},
 		},
