@@ -23,3 +23,5 @@ spec:
     tls:
       caFrom:
         configMapKeyRef: {name: kafka-ca, key: ca.crt}
+  scaling:
+    maxReplicas: 4

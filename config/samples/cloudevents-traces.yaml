@@ -20,3 +20,5 @@ spec:
   tracing:
     collector:
       url: http://otel-collector:4318
+  scaling:
+    maxReplicas: 4

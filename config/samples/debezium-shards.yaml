@@ -20,3 +20,5 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
+  scaling:
+    maxReplicas: 4

@@ -19,3 +19,5 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
+  scaling:
+    maxReplicas: 4

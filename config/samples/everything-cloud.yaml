@@ -37,3 +37,5 @@ spec:
           provider: identitynamespace:shop.svc.id.goog:https://container.googleapis.com/v1/projects/shop/locations/europe-west3/clusters/main
           stsEndpoint: https://sts.example.com
           iamEndpoint: https://iam.example.com
+  scaling:
+    maxReplicas: 4

@@ -31,3 +31,5 @@ spec:
         username: audits
         passwordFrom:
           secretKeyRef: {name: audits-otlp, key: password}
+  scaling:
+    maxReplicas: 4

@@ -34,3 +34,5 @@ spec:
           provider: identitynamespace:shop.svc.id.goog:https://container.googleapis.com/v1/projects/shop/locations/europe-west3/clusters/main
           stsEndpoint: https://sts.googleapis.com # the default
           iamEndpoint: https://iamcredentials.googleapis.com # the default
+  scaling:
+    maxReplicas: 4

@@ -29,3 +29,5 @@ spec:
       type: OAUTHBEARER
       identity:
         aws: {region: eu-central-1}
+  scaling:
+    maxReplicas: 4

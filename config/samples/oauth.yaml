@@ -34,3 +34,5 @@ spec:
           secretKeyRef:
             name: login-ca
             key: ca.crt
+  scaling:
+    maxReplicas: 4

@@ -28,3 +28,5 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
+  scaling:
+    maxReplicas: 4

@@ -20,3 +20,5 @@ spec:
       passwordFrom:
         secretKeyRef: {name: registry, key: password}
     recordNameFrom: {value: shop.OrderPlaced}
+  scaling:
+    maxReplicas: 4

@@ -21,3 +21,6 @@ database:
 
 kafka:
   bootstrapServers: ["kafka-bootstrap:9092"]
+
+# Each relay can open eight connections to the database.
+scaling: {maxReplicas: 4}

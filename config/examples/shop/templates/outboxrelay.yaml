@@ -16,3 +16,4 @@ spec:
     tls: {caFrom: {secretKeyRef: {name: {{ quote .Values.database.caSecret }}, key: ca.crt}}}
   kafka:
     bootstrapServers: {{ toJson .Values.kafka.bootstrapServers }}
+  scaling: {{ toJson .Values.scaling }}
