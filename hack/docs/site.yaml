@@ -25,9 +25,11 @@ markdown_extensions:
 nav:
 - Overview: README.md
 - Get started:
+  - demo.md
   - On a laptop: quickstart.md
   - On Kubernetes: quickstart-kubernetes.md
   - concepts.md
+  - claim-loop.md
   - glossary.md
 - Evaluate:
   - guarantees.md
@@ -48,6 +50,7 @@ nav:
   - guides/testing-your-application.md
 - Set up a fleet:
   - guides/provision.md
+  - guides/cloudnativepg-strimzi.md
   - guides/tables.md
   - guides/connections.md
   - guides/brokers.md
