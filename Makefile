@@ -85,5 +85,5 @@ soak: ## Inject random faults for an hour; SEED=42 repeats a run, FOR=10m shorte
 	@go run ./test/chaos/soak --for $(or $(FOR),1h) $(if $(SEED),--seed $(SEED))
 
 .PHONY: bench
-bench: ## Benchmark one relay; BENCH_PEERS=1 adds Debezium and watermill; BENCH=everyday, pair, scaling, shards, history, xmin, retention or order: see test/bench/doc.go
+bench: ## Benchmark one relay; BENCH_PEERS=1 adds Debezium and watermill; BENCH=everyday, batches, pair, scaling, shards, history, xmin, retention or order: see test/bench/doc.go
 	@go run ./test/bench
