@@ -51,6 +51,17 @@ func TestDoubtfulDryRunIsRefused(t *testing.T) {
 	assert.Empty(t, o.replays())
 }
 
+// With -A, nothing else looks at the namespace, so the command would change every selected fleet.
+func TestDryRunTakenForANamespaceIsRefused(t *testing.T) {
+	shop, _ := labelledFleets(t)
+	for _, command := range []string{"suspend --timeout=0", "resume", "scale --replicas=3"} {
+		before := storedFleet(t, shop, "orders")
+		_, err := run(t, strings.Fields(command+" -A -l team="+shop+" -n --dry-run")...)
+		require.ErrorContains(t, err, "has no value", command)
+		assert.Equal(t, before.ResourceVersion, storedFleet(t, shop, "orders").ResourceVersion, command)
+	}
+}
+
 func TestDryRunLeavesAFleetAlone(t *testing.T) {
 	shop := plugintest.Namespace(t)
 	before := plugintest.Fleet(t, shop, "orders", nil)

@@ -36,7 +36,7 @@ Where a command takes NAME, you can write orders, shop/orders or outboxrelay/ord
 		SilenceUsage:  true,
 		SilenceErrors: true,
 
-		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return refuseDryRunAsValue(connectionFlags(c)) },
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return refuseDryRunAsValue(connectionFlags(c, "namespace")) },
 	}
 	rules, overrides := clientcmd.NewDefaultClientConfigLoadingRules(), &clientcmd.ConfigOverrides{}
 	flags := root.PersistentFlags()

@@ -77,9 +77,29 @@ type selection struct {
 }
 
 func (s *selection) addFlags(c *cobra.Command, allNamespacesUsage string) {
-	c.Flags().StringVarP(&s.selector, "selector", "l", "", "select fleets by their labels, such as team=a,tier!=test")
+	c.Flags().VarP(&selectorFlag{joined: &s.selector}, "selector", "l", "select fleets by their labels, such as team=a,tier!=test")
 	c.Flags().BoolVarP(&s.allNamespaces, "all-namespaces", "A", false, allNamespacesUsage)
 }
+
+// selectorFlag is a --selector that can be repeated. kubectl keeps only the last one, which would
+// change fleets that an earlier one excludes.
+type selectorFlag struct {
+	joined *string
+	given  []string
+}
+
+// Set adds a selector that the fleets must also match.
+func (f *selectorFlag) Set(value string) error {
+	f.given = append(f.given, value)
+	*f.joined = strings.Join(f.given, ",")
+	return nil
+}
+
+// String is the whole selector.
+func (f *selectorFlag) String() string { return *f.joined }
+
+// Type is the word for the value in the help.
+func (*selectorFlag) Type() string { return "string" }
 
 // The help of -A. Commands that only show fleets look in all namespaces without it too.
 const (

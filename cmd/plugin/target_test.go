@@ -113,6 +113,19 @@ func TestChangesBySelector(t *testing.T) {
 	assert.Nil(t, storedFleet(t, shop, "mails").Spec.Replicas)
 }
 
+func TestRepeatedSelectorsMustAllMatch(t *testing.T) {
+	shop, _ := labelledFleets(t)
+	for _, selectors := range [][]string{{"team", "!absent"}, {"!absent", "team"}, {"team in (x," + shop + ")", "!absent"}} {
+		stdout, err := run(t, "suspend", "--dry-run", "-n", shop, "-l", selectors[0], "-l", selectors[1])
+		require.NoError(t, err)
+		assert.Equal(t, shop+"/orders would be suspended (dry run).\n", stdout, selectors)
+	}
+	for _, flags := range []string{"--selector= -l !absent", "-l !absent --selector="} {
+		_, err := run(t, strings.Fields("suspend --dry-run -n "+shop+" "+flags)...)
+		assert.ErrorContains(t, err, "is not a label selector", flags)
+	}
+}
+
 func TestRefusedFleetDoesNotStopTheOthers(t *testing.T) {
 	shop, _ := labelledFleets(t)
 	stubborn := storedFleet(t, shop, "mails")
