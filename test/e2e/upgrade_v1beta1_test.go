@@ -14,7 +14,9 @@ import (
 
 func TestUpgradeFromV1beta1Version(t *testing.T) { upgradeAndGoBack(t, releases.WithV1beta1, "beta") }
 
-func TestUpgradeFromVersionWithSpares(t *testing.T) { upgradeAndGoBack(t, releases.WithSpares, "spares") }
+func TestUpgradeFromVersionWithSpares(t *testing.T) {
+	upgradeAndGoBack(t, releases.WithSpares, "spares")
+}
 
 // upgradeAndGoBack upgrades from a release that serves v1beta1, and goes back. Its fleets protect
 // their destinations by default, and their tables get no DDL but that release's.
