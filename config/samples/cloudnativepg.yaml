@@ -1,5 +1,6 @@
-# Connects to a CloudNativePG database. orders-db-relay is the passwordSecret of a managed role. The
-# pods only mount the certificate from orders-db-ca, not its private key.
+# Connects to a CloudNativePG database. orders-db-relay is the passwordSecret of the relays' role.
+# The pods only mount the certificate from orders-db-ca, not its private key. See
+# docs/guides/cloudnativepg-strimzi.md for the Cluster and the role.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
@@ -12,7 +13,7 @@ spec:
   database:
     host: orders-db-rw
     port: 5432
-    name: shop
+    name: app   # the database that CloudNativePG creates by default
     usernameFrom:
       secretKeyRef:
         name: orders-db-relay
@@ -30,3 +31,5 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
+  scaling:
+    maxReplicas: 4

@@ -40,3 +40,5 @@ spec:
         secretKeyRef:
           name: orders
           key: password
+  scaling:
+    maxReplicas: 4

@@ -1,5 +1,6 @@
 # Connects to a Strimzi Kafka cluster, with the Secrets that Strimzi creates for the cluster CA and
-# a SCRAM-SHA-512 KafkaUser.
+# a SCRAM-SHA-512 KafkaUser. For a Kafka in another namespace, see
+# docs/guides/cloudnativepg-strimzi.md.
 apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
@@ -12,7 +13,7 @@ spec:
   database:
     uriFrom:
       secretKeyRef:
-        name: orders-db-relay
+        name: orders-db-uri
         key: uri
   kafka:
     bootstrapServers:
@@ -29,3 +30,5 @@ spec:
         secretKeyRef:
           name: orders
           key: password
+  scaling:
+    maxReplicas: 4

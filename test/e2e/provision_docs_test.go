@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -79,7 +80,6 @@ items:
 - {apiVersion: v1, kind: Secret, metadata: {name: orders-db-ca, namespace: shop}, stringData: {ca.crt: %q, ca.key: unused}}
 - {apiVersion: v1, kind: Secret, metadata: {name: shop-cluster-ca-cert, namespace: shop}, stringData: {ca.crt: %q, ca.password: unused}}
 - {apiVersion: v1, kind: Secret, metadata: {name: orders, namespace: shop}, stringData: {password: %q, sasl.jaas.config: unused}}
-- {apiVersion: v1, kind: Secret, metadata: {name: orders-db-relay, namespace: shop}, stringData: {uri: %q}}
 `
 
 // TestDocsOfProvision goes from an empty cluster to the first event. The fleet is applied before
@@ -116,8 +116,7 @@ func TestDocsOfProvision(t *testing.T) {
 
 	s.bash("kubectl apply -f config/samples/provision.yaml", "")
 	await(`conditions[?(@.type=="Provisioned")].message`, `Secret "orders-db-app" with key "uri"`)
-	relayURL := testStack.Database().PodURL(app.name, app.relayRole())
-	require.NoError(t, testStack.Kubectl.Apply(t.Context(), fmt.Sprintf(operatorsSecrets, app.database.PodURL, app.database.CA, ca, brokerPassword, relayURL)))
+	require.NoError(t, testStack.Kubectl.Apply(t.Context(), fmt.Sprintf(operatorsSecrets, app.database.PodURL, app.database.CA, ca, brokerPassword)))
 	s.requireOutput(s.run("provision/apply"), "provision/apply-output")
 	requirePublishes("orders.events", 1)
 	partitions, err := broker.Admin().DescribeTopic("orders.events")
@@ -128,7 +127,8 @@ func TestDocsOfProvision(t *testing.T) {
 	require.Contains(t, events, `created table "public.outbox"`)
 	require.Contains(t, events, `created topic "orders.events" (partitions: 12, replicas: 1)`)
 
-	s.mergeIntoSpec("orders-provisioned", s.code("provision/owner"))
+	relayURL := testStack.Database().PodURL(app.name, app.relayRole())
+	s.mergeIntoSpec("orders-provisioned", s.relaysOwnLogin(relayURL)+s.code("provision/owner"))
 	require.Eventually(t, func() bool {
 		return app.query(t, "SELECT count(*) = 0 FROM pg_stat_activity WHERE usename = 'app' AND application_name LIKE 'relayfleet%'") == "true"
 	}, 3*time.Minute, time.Second, "the relays change to their own role")
@@ -166,6 +166,18 @@ func TestDocsOfProvision(t *testing.T) {
 	require.Eventually(t, func() bool { n, _ := broker.Admin().Records("orders.events"); return n == 3 }, 2*time.Minute, time.Second)
 	kubectlOutput(t, "rollout", "status", "deployment/copy-relay", "-n", "shop", "--timeout=2m") // A pod that is being replaced would not answer.
 	require.Empty(t, secrecy.Found(visibleOutput(t, "shop")+s.run("provision/log"), password(t, app.database.PodURL), password(t, relayURL), brokerPassword))
+}
+
+// relaysOwnLogin stores a login in the Secret orders-db-relay, with the keys that the guides give
+// it. It returns the documented fields that read that Secret, as a patch that also removes uriFrom.
+func (s *docsShell) relaysOwnLogin(uri string) string {
+	s.t.Helper()
+	login, err := url.Parse(uri)
+	require.NoError(s.t, err)
+	kubectlOutput(s.t, "create", "secret", "generic", "orders-db-relay", "-n", "shop", "--type=kubernetes.io/basic-auth",
+		"--from-literal=username="+login.User.Username(), "--from-literal=password="+password(s.t, uri))
+	server := strings.NewReplacer("orders-db-rw", login.Hostname(), "5432", login.Port(), "name: shop", "name: "+login.Path[1:])
+	return server.Replace(s.code("connections/parts")) + "  uriFrom: null\n"
 }
 
 // mergeIntoSpec changes a fleet of the namespace shop.
