@@ -17,10 +17,11 @@ import (
 const (
 	writers = 4
 
+	// createCounters gives each writer five keys.
 	createCounters = `
 CREATE TABLE counters AS
 SELECT writer, format('key-%s-%s', writer, i) AS key, 0 AS n
-FROM generate_series(0, 3) AS writer, generate_series(1, 5) AS i`
+FROM generate_series(0, $1::int - 1) AS writer, generate_series(1, 5) AS i`
 
 	// writeEvents raises the counters of one writer's keys, and writes an event with each new value.
 	// Whichever commits fail, a key's events must therefore count from 1 to its counter.
@@ -53,7 +54,7 @@ func startApplication(t *testing.T, uri, serviceIP string) *application {
 	ctx, cancel := context.WithCancel(t.Context())
 	a := &application{t: t, config: config, cancel: cancel, lastCommit: time.Now()}
 	require.NoError(t, a.connected(ctx, func(ctx context.Context, conn *pgx.Conn) error {
-		_, err := conn.Exec(ctx, createCounters)
+		_, err := conn.Exec(ctx, createCounters, pgx.QueryExecModeSimpleProtocol, writers)
 		return err
 	}))
 	for writer := range writers {

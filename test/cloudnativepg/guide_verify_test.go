@@ -186,7 +186,8 @@ func (g guide) replaceCA() {
 
 	copyCertificate("ca.crt", next.PEM())
 	g.run("kubectl -n shop delete pods -l " + relayPods)
-	g.await(`kubectl -n shop get outboxrelay/orders -o jsonpath='{.status.conditions[?(@.type=="BrokerReachable")].reason}'`, "^BrokerTLSFailed$")
+	const reason = `{.status.conditions[?(@.type=="BrokerReachable")].reason}`
+	g.await("kubectl -n shop get outboxrelay/orders -o jsonpath='"+reason+"'", "^BrokerTLSFailed$")
 	g.await("kubectl -n shop get pods -l "+relayPods+" -o jsonpath='{.items[*].status.phase}'", "^Running( Running)+$")
 	relays := g.relayContainers()
 

@@ -44,6 +44,12 @@ load_postgresql_image() {
 # The node has no provisioner. Its /var/lib is in memory, whatever capacity a volume claims to have.
 create_volumes() {
 	local name
+	apply -f - <<-EOF
+		apiVersion: storage.k8s.io/v1
+		kind: StorageClass
+		metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
+		provisioner: kubernetes.io/no-provisioner
+	EOF
 	for name in volume-{1..6}; do
 		in_node install -d -o $POSTGRES_UID -g $POSTGRES_UID "/var/lib/$name"
 		cat <<-EOF
@@ -51,7 +57,7 @@ create_volumes() {
 			apiVersion: v1
 			kind: PersistentVolume
 			metadata: {name: $name}
-			spec: {capacity: {storage: 1Ti}, accessModes: [ReadWriteOnce], hostPath: {path: /var/lib/$name}}
+			spec: {storageClassName: local, capacity: {storage: 1Ti}, accessModes: [ReadWriteOnce], hostPath: {path: /var/lib/$name}}
 		EOF
 	done | apply -f -
 }

@@ -29,7 +29,8 @@ type operator struct {
 
 // reconcile calls create for each new resource of one kind, and marks it Ready.
 func (o operator) reconcile(ctx context.Context, plural string, create func(context.Context, unstructured.Unstructured) error) error {
-	resources := o.client.Resource(schema.GroupVersionResource{Group: "kafka.strimzi.io", Version: "v1", Resource: plural}).Namespace(namespace)
+	kind := schema.GroupVersionResource{Group: "kafka.strimzi.io", Version: "v1", Resource: plural}
+	resources := o.client.Resource(kind).Namespace(namespace)
 	list, err := resources.List(ctx, metav1.ListOptions{LabelSelector: "strimzi.io/cluster=" + clusterName})
 	if err != nil {
 		return err
