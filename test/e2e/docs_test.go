@@ -33,7 +33,7 @@ func TestDocs(t *testing.T) {
 	s.run("alerts/snapshots", "alerts/operator", "security/grants")
 	s.run("tables/print", "tables/check", "tables/check-in-pod", "tables/autovacuum", "tables/notify")
 	s.checkManifests()
-	s.checkFailedEventExercise()
+	s.checkFailedEventLists()
 	s.checkReplay()
 	s.run("remove/fleets")
 }
@@ -56,7 +56,7 @@ func TestDocsInRows(t *testing.T) {
 	require.Regexp(t, `^SENT\|\d`, s.sql("SELECT status, sent_at FROM outbox"))
 	s.run("security/grants-rows", "tables/print", "tables/check", "tables/check-in-pod", "tables/autovacuum", "tables/notify")
 	s.checkManifests()
-	s.checkFailedEventExercise()
+	s.checkFailedEventLists()
 	s.checkReplay()
 	s.run("remove/fleets")
 	s.checkMigrationFromPoller()
@@ -133,12 +133,14 @@ func (s *docsShell) checkManifests() {
 	s.bash("kubectl create --dry-run=server --validate=strict -f -", strings.Join(manifests, "---\n"))
 }
 
-func (s *docsShell) checkFailedEventExercise() {
-	s.run("failed/try-insert")
+// checkFailedEventLists repairs an event as the page does, on the fleet of its examples.
+func (s *docsShell) checkFailedEventLists() {
+	s.sql("INSERT INTO outbox (event_id, key, topic) VALUES (gen_random_uuid(), 'order-7', 'no such topic')")
 	s.awaitStatuses("FAILED SENT")
 	require.Contains(s.t, s.run("failed/list-in-pod"), "order-7")
 	require.Contains(s.t, s.run("failed/plugin-list"), "order-7")
-	s.run("failed/try-correct", "failed/try-replay")
+	s.sql("UPDATE outbox SET topic = NULL WHERE failed_at IS NOT NULL")
+	s.bash(strings.NewReplacer(s.replacements...).Replace("kubectl relayfleet replay orders -n shop --reason corrected --execute"), "")
 	s.awaitStatuses("SENT")
 }
 

@@ -28,7 +28,7 @@ import (
 )
 
 // TestDocsOfKubernetesQuickstart installs the operator, and follows the quickstart with the servers
-// that the demo leaves behind.
+// that the demo leaves behind. Before the last step it does the exercise with a FAILED event.
 func TestDocsOfKubernetesQuickstart(t *testing.T) {
 	needCluster(t)
 	s := newReleaseShell(t)
@@ -36,7 +36,7 @@ func TestDocsOfKubernetesQuickstart(t *testing.T) {
 	s.requireOutput(s.run("kubernetes/install"), "kubernetes/install-output")
 	demo, err := scenario.Run(t.Context(), testStack, scenario.Demo, t.Output())
 	require.NoError(t, err)
-	s.requireOutput(fmt.Sprintf("Verdict: %s.", demo.Verdict), "readme/demo-output")
+	s.requireOutput(fmt.Sprintf("Verdict: %s.", demo.Verdict), "demo/output")
 
 	// An earlier run on this cluster leaves these behind.
 	s.bash("kubectl delete --ignore-not-found namespace quickstart", "")
@@ -48,16 +48,23 @@ func TestDocsOfKubernetesQuickstart(t *testing.T) {
 		{"kubernetes/write", "kubernetes/write-output"},
 		{"kubernetes/read", "kubernetes/read-output"},
 		{"kubernetes/status", "kubernetes/status-output"},
+		{"failed/try-insert", ""},
+		{"failed/try-list", "failed/try-list-output"},
+		{"failed/try-correct", ""},
+		{"failed/try-replay", "failed/try-replay-output"},
 		{"kubernetes/remove", "kubernetes/remove-output"},
 	} {
 		script := s.code("kubernetes/demo-values") + s.code(step.block) // Each step has a new shell.
-		if step.block == "kubernetes/status" {
-			s.repeatUntilOutput(script, step.output) // The page says so, because the state is Unknown until the first report.
+		// The state is Unknown until the first report, and an event takes a moment to fail.
+		if step.block == "kubernetes/status" || step.block == "failed/try-list" {
+			s.repeatUntilOutput(script, step.output)
 			continue
 		}
 		output := s.bash(script, "")
 		t.Log(output)
-		s.requireOutput(output, step.output)
+		if step.output != "" {
+			s.requireOutput(output, step.output)
+		}
 	}
 }
 
