@@ -11,7 +11,7 @@ spec:
   delivery: ExactlyOnce
   database:
     uriFrom:
-      secretKeyRef: {name: orders-db-relay, key: uri}
+      secretKeyRef: {name: orders-db-uri, key: uri}
   kafka:
     bootstrapServers: ["kafka-bootstrap:9092"]
   cloudEvents:

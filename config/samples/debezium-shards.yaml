@@ -15,7 +15,7 @@ spec:
   database:
     uriFrom:
       secretKeyRef:
-        name: orders-db-relay
+        name: orders-db-uri
         key: uri
   kafka:
     bootstrapServers:

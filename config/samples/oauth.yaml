@@ -11,7 +11,7 @@ spec:
   database:
     uriFrom:
       secretKeyRef:
-        name: orders-db-relay
+        name: orders-db-uri
         key: uri
   kafka:
     bootstrapServers:

@@ -202,7 +202,7 @@ spec:
               items:
               - key: uri
                 path: uri
-              name: orders-db-relay
+              name: orders-db-uri
               optional: true
 ---
 apiVersion: policy/v1
