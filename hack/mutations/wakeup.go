@@ -37,6 +37,11 @@ var wakeUpMutations = []mutation{
 		test{wakeup, "TestTriggerIsSilentBesideASynchronousStandby"},
 	},
 	{
+		"a handover that passes on the pause of an earlier overload",
+		overlay.Change{File: wakeup + "/waker.go", Old: `pauseFor.String()`, New: `w.pause.length.String()`},
+		test{wakeup, "TestHolderThatHandsOverAsksForNoPause"},
+	},
+	{
 		"silent writers that are forgotten at once",
 		overlay.Change{File: "relay/pipeline/polling.go", Old: ` && now.After(w.silentWriters.pollUntil)`},
 		test{"relay/pipeline", "TestSilentWriterIsNotSlowerThanWithPolling"},

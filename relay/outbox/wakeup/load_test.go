@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 )
 
@@ -53,4 +54,13 @@ func TestPauseGrowsUntilTheOverloadsEnd(t *testing.T) {
 		seconds = append(seconds, p.until.Sub(now).Seconds())
 	}
 	require.Equal(t, []float64{1, 2, 4, 8, 16, 16, 1}, seconds)
+}
+
+func TestHandoverDoesNotProlongARecentPause(t *testing.T) {
+	w := New(Config{})
+	w.pause = pause{until: time.Now().Add(-time.Second), length: queuedPause}
+	w.notified.Store(true)
+	w.Receive(nil, &pgconn.Notification{Payload: "pause 0s"})
+	require.False(t, w.Notified())
+	require.False(t, w.pause.until.After(time.Now()))
 }

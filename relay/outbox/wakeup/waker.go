@@ -96,7 +96,9 @@ func (w *Waker) Receive(_ *pgconn.PgConn, n *pgconn.Notification) {
 		w.session.load.committed(now)
 		w.signal()
 	case !w.session.holdsLock && now.After(w.pause.until):
-		w.pause.begin(now, length)
+		if length > 0 { // Otherwise begin would double the pause of a recent overload.
+			w.pause.begin(now, length)
+		}
 		w.setNotified(false)
 	}
 }
@@ -125,7 +127,7 @@ func (w *Waker) leave(ctx context.Context, conn *pgx.Conn) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
 	if w.session.conn == conn {
-		_ = w.letGo(ctx)
+		_ = w.letGo(ctx, 0)
 	}
 }
 
@@ -170,7 +172,7 @@ func (w *Waker) exchange(ctx context.Context) error {
 	}
 	switch {
 	case w.config.HasWork != nil && !w.config.HasWork():
-		return w.letGo(ctx)
+		return w.letGo(ctx, 0)
 	case s.holdsLock:
 		return w.protectWriters(ctx)
 	case s.table == 0 || now.Before(s.nextLock) || now.Before(w.pause.until):
@@ -193,7 +195,7 @@ func (w *Waker) findTrigger(ctx context.Context) error {
 	if err != nil || table == s.table {
 		return err
 	}
-	if err := w.letGo(ctx); err != nil {
+	if err := w.letGo(ctx, 0); err != nil {
 		return err
 	}
 	s.table = 0
@@ -229,7 +231,7 @@ func (w *Waker) protectWriters(ctx context.Context) error {
 		switch waited, err := w.probe(ctx); {
 		case postgres.IsLockTimeout(err):
 			w.pause.begin(time.Now(), queuedPause)
-			return w.letGo(ctx)
+			return w.letGo(ctx, w.pause.length)
 		case err != nil:
 			return w.endSession(ctx, err)
 		default:
@@ -241,7 +243,7 @@ func (w *Waker) protectWriters(ctx context.Context) error {
 		return nil
 	}
 	w.pause.begin(time.Now(), minPause)
-	return w.letGo(ctx)
+	return w.letGo(ctx, w.pause.length)
 }
 
 func (w *Waker) probe(ctx context.Context) (waited time.Duration, err error) {
@@ -257,7 +259,9 @@ func (w *Waker) probe(ctx context.Context) (waited time.Duration, err error) {
 	return time.Duration(microseconds) * time.Microsecond, err
 }
 
-func (w *Waker) letGo(ctx context.Context) error {
+// letGo releases the wake lock, and tells the other relays for how long to leave it alone. Only an
+// overload calls for a pause.
+func (w *Waker) letGo(ctx context.Context, pauseFor time.Duration) error {
 	s := &w.session
 	w.setNotified(false)
 	if !s.holdsLock {
@@ -265,7 +269,7 @@ func (w *Waker) letGo(ctx context.Context) error {
 	}
 	s.holdsLock = false
 	// The lock is released before the commit, which may time out behind the writers' commits.
-	args := pgx.StrictNamedArgs{"table_oid": s.table, "payload": pausePrefix + w.pause.length.String()}
+	args := pgx.StrictNamedArgs{"table_oid": s.table, "payload": pausePrefix + pauseFor.String()}
 	_, err := postgres.Guard(s.conn).Exec(ctx, unlockSQL, args)
 	if err != nil && !postgres.IsLockTimeout(err) {
 		return w.endSession(ctx, err)

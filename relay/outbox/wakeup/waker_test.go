@@ -32,21 +32,36 @@ func TestOneHolderWakesAllRelaysAndIsReplaced(t *testing.T) {
 	other.awaitSignal()
 }
 
-func TestHolderThatStopsTellsTheOtherRelays(t *testing.T) {
+func TestHolderThatHandsOverAsksForNoPause(t *testing.T) {
 	t.Parallel()
-	q := newQueue(t)
-	holder := q.start(lease)
-	q.awaitLocked(true)
-	listener := q.Connect(t, database.Owner)
-	database.Exec(t, listener, database.Query[string](t, q.Owner, "SELECT 'LISTEN relayfleet_' || 'outbox'::regclass::oid"))
-	holder.awaitNotified(true)
-	holder.stop()
+	for name, handOver := range map[string]func(*relay){
+		"it stops":           func(r *relay) { r.stop() },
+		"it becomes a spare": func(r *relay) { r.isSpare.Store(true) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			q := newQueue(t)
+			// A long writer keeps the relay from the lock, so that it accepts the pause of an overload.
+			long := q.Connect(t, database.Owner)
+			database.Exec(t, long, "BEGIN; "+insert)
+			holder := q.start(lease)
+			require.Eventually(t, func() bool { return holder.problem.Load() != nil }, soon, often)
+			channel := database.Query[string](t, q.Owner, "SELECT 'relayfleet_' || 'outbox'::regclass::oid")
+			q.exec("NOTIFY " + channel + ", 'pause 50ms'; NOTIFY " + channel)
+			holder.awaitSignal()
+			database.Exec(t, long, "COMMIT")
+			holder.awaitNotified(true)
 
-	ctx, cancel := context.WithTimeout(t.Context(), soon)
-	defer cancel()
-	notification, err := listener.WaitForNotification(ctx)
-	require.NoError(t, err)
-	require.Equal(t, "pause 0s", notification.Payload)
+			listener := q.Connect(t, database.Owner)
+			database.Exec(t, listener, "LISTEN "+channel)
+			handOver(holder)
+			ctx, cancel := context.WithTimeout(t.Context(), soon)
+			defer cancel()
+			notification, err := listener.WaitForNotification(ctx)
+			require.NoError(t, err)
+			require.Equal(t, "pause 0s", notification.Payload)
+		})
+	}
 }
 
 func TestSpareLeavesTheLockToARelayWithShards(t *testing.T) {
