@@ -64,7 +64,10 @@ func (h History) measure(policy Policy, sample Sample, interval time.Duration) H
 	if h.BaselineRate == 0 && (h.isSteady(b.At) || h.BehindSince.IsZero()) {
 		h.Measured = Measurement{}
 	}
-	if !policy.showsLimit(sample) || h.wasLowered() && !h.coversOneSize(b.At) {
+	// Spares are removed by a scale-down if the age is low, and otherwise only by a verdict.
+	isWasted := h.hasOnlyAddedSpares(sample) && b.age() >= policy.lowAge()
+	counts, mixesSizes := policy.showsLimit(sample) || isWasted, h.wasLowered() && !h.coversOneSize(b.At)
+	if !counts || mixesSizes {
 		return h
 	}
 	h.Measured.For += min(interval, policy.MaxSampleAge/2) // A longer interval has a gap.
@@ -74,9 +77,16 @@ func (h History) measure(policy Policy, sample Sample, interval time.Duration) H
 	return h
 }
 
-// showsLimit is true if all relays publish as much as they can, and that is not enough.
+// showsLimit is true if the fleet publishes as much as it can, and that is not enough. Relays that
+// are still spares then cannot help, as with a backlog in one shard.
 func (p Policy) showsLimit(s Sample) bool {
-	return s.allReady() && s.Spares == 0 && !s.isLimited() && s.Backlog.age() > p.TargetBacklogAge && s.Backlog.throughput() > 0
+	return s.allReady() && !s.isLimited() && s.Backlog.age() > p.TargetBacklogAge && s.Backlog.throughput() > 0
+}
+
+// hasOnlyAddedSpares is true if a scale-up awaits its verdict, and no more relays have shards than
+// the fleet had before it.
+func (h History) hasOnlyAddedSpares(s Sample) bool {
+	return h.BaselineRate > 0 && !h.wasLowered() && s.allReady() && s.Spares > 0 && *s.Ready-s.Spares <= h.From
 }
 
 // isSteady is false if the rate window that ends then has a gap, or mixes two speeds.
@@ -197,7 +207,7 @@ func (h History) effectPercent(policy Policy, sample Sample) float64 {
 		if h.hasRecurringOutages(sample.Backlog.At) && !h.BaselineHasOutages {
 			ratio *= leftByOutages
 		}
-	case !h.wasLowered() && sample.Ready != nil && *sample.Ready > h.From:
+	case !h.wasLowered() && sample.Ready != nil && *sample.Ready-sample.Spares > h.From:
 		if h.BaselineHasOutages { // The outages may have ended.
 			best = max(h.Measured.BestBeforeOutage, best*leftByOutages)
 		}

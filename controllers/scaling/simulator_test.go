@@ -199,10 +199,11 @@ func (sim *simulator) step() {
 	sim.second++
 }
 
-// moveShards keeps the shards spread unless the load is below half of what one relay can publish.
+// moveShards keeps the shards spread unless the load is below half of what one relay can publish. A
+// backlog of one key is in one shard, and does not spread them.
 func (sim *simulator) moveShards(isBehind bool) {
 	sim.behindFor++
-	if !isBehind {
+	if !isBehind || sim.keys == 1 {
 		sim.behindFor = 0
 	}
 	if sim.behindFor >= spreadAfter || sim.second+1 == sim.spreadUntil && sim.arrivals(sim.second) >= sim.throughputOf(1, sim.second)/2 {

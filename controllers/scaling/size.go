@@ -156,7 +156,7 @@ func (p Policy) plannedDrain() time.Duration { return p.CatchUp / 3 }
 // capacity is what one relay can publish. In a lasting backlog that may be less than the fleet has
 // learned.
 func (h History) capacity(now time.Time, policy Policy, sample Sample) float64 {
-	if rate, _ := h.throughput(sample); policy.showsLimit(sample) && h.isLongBehind(now) {
+	if rate, _ := h.throughput(sample); policy.showsLimit(sample) && sample.Spares == 0 && h.isLongBehind(now) {
 		return min(h.PerRelay, rate/float64(sample.Current))
 	}
 	return h.PerRelay

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -71,9 +72,39 @@ func TestSparesForAWholeWindowOutweighTheCapacity(t *testing.T) {
 	}
 }
 
-func TestScaleUpIsNotJudgedBySpares(t *testing.T) {
+func TestScaleUpWhoseRelaysStaySparesIsReverted(t *testing.T) {
 	t.Parallel()
-	scaled := History{LastScale: noon, From: 1, To: 2, BaselineRate: float64(overloaded.publish)}
-	require.NotZero(t, overloaded.observeWithSpares(scaled, 0, noon, 5*time.Minute).BlockedUntil)
-	require.Zero(t, overloaded.observeWithSpares(scaled, 1, noon, 5*time.Minute).BlockedUntil)
+	f := overloaded
+	f.relays = 2
+	// Even a gain is no effect of relays that have no shards.
+	scaled := History{LastScale: noon, From: 1, To: 2, BaselineRate: float64(f.publish) / 2}
+	require.Zero(t, f.observeWithSpares(scaled, 0, noon, 5*time.Minute).RevertTo)
+	require.EqualValues(t, 1, f.observeWithSpares(scaled, 1, noon, 5*time.Minute).RevertTo)
+
+	f.age = policy.TargetBacklogAge / 2
+	require.EqualValues(t, 1, f.observeWithSpares(scaled, 1, noon, 4*time.Minute).RevertTo, "this age allows no scale-down")
+	f.age = 0
+	require.Zero(t, f.observeWithSpares(scaled, 1, noon, 4*time.Minute).BlockedUntil, "the load has passed")
+}
+
+func TestBacklogInOneShardKeepsNoAddedRelays(t *testing.T) {
+	t.Parallel()
+	for _, relays := range []int{1, 2} {
+		tell(t, scenario{arrivals: constant(1.3 * linkRate), perRelay: linkRate, relays: relays, keys: 1, hasSpares: true}, func(s story) {
+			sizes := s.sizes()
+			assert.True(t, s.has(ScaleUpIneffective))
+			for i := 2; i < len(sizes); i += 2 {
+				assert.Equal(t, sizes[0], sizes[i], "each step is reverted")
+			}
+			assert.Less(t, s.relayMinutes, float64(50*relays+50))
+		})
+	}
+}
+
+func TestBacklogInThreeShardsKeepsTheRelaysThatHelp(t *testing.T) {
+	t.Parallel()
+	tell(t, scenario{arrivals: constant(1.5 * linkRate), perRelay: linkRate, keys: 3, keysReported: true, hasSpares: true}, func(s story) {
+		assert.False(t, s.has(ScaleUpIneffective))
+		assert.LessOrEqual(t, s.decisions[len(s.decisions)-1].age, float64(simulatedTarget))
+	})
 }
