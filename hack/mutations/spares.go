@@ -39,6 +39,51 @@ var spareMutations = []mutation{
 		test{shards, "TestSpareTakesOverFromARelayThatStopsClaiming"},
 	},
 	{
+		"a backlog that does not count while its shards are reserved",
+		overlay.Change{File: shards + "/plan.go", Old: `hasRows && shard.Usable`, New: `hasRows && shard.Reservations == 0`},
+		test{shards, "TestBacklogInReservedShardsAsksForHelpUnlessItHasOnlyOne/3_shards"},
+	},
+	{
+		"a scale-up that is judged by the throughput although its relays are spares",
+		overlay.Change{File: "controllers/scaling/effect.go", Old: `*sample.Ready-sample.Spares > h.From`, New: `*sample.Ready > h.From`},
+		test{"controllers/scaling", "TestScaleUpWhoseRelaysStaySparesIsReverted"},
+	},
+	{
+		"a relay that keeps its shards without acknowledgements",
+		overlay.Change{File: pipeline + "/batch.go", Old: `case w.resignIfUnanswered(workCtx, leased, err):`},
+		test{pipeline, "TestRelayResignsOnlyWithoutAnyAcknowledgement/requests_vanish"},
+	},
+	{
+		"a relay that resigns although other events are acknowledged",
+		overlay.Change{File: pipeline + "/batch.go", Old: `w.acknowledgements.received()`},
+		test{pipeline, "TestRelayResignsOnlyWithoutAnyAcknowledgement/other_events_are_acknowledged"},
+	},
+	{
+		"a relay that resigns and goes on sending",
+		overlay.Change{File: pipeline + "/resign.go", Old: `sent.abandon()`},
+		test{pipeline, "TestRelayResignsOnlyWithoutAnyAcknowledgement/requests_vanish"},
+	},
+	{
+		"a relay that waits for all timeouts of connections that hang",
+		overlay.Change{File: pipeline + "/lease.go", Old: `p.checkOverdue(ctx, leased)`},
+		test{pipeline, "TestRelayResignsOnlyWithoutAnyAcknowledgement/connections_hang"},
+	},
+	{
+		"a batch that is sent after its relay has resigned",
+		overlay.Change{File: pipeline + "/batch.go", Old: ` || w.resignations.wasClaimedBefore(leased)`},
+		test{pipeline, "TestBatchThatWasClaimedDuringAResignationIsNotSent"},
+	},
+	{
+		"a relay that resigns and takes its share back",
+		overlay.Change{File: shards + "/owner/role.go", Old: ` && !s.resignation.staysBack`},
+		test{shards, "TestRelayThatResignsStaysBackUntilItsSuccessorIsGone"},
+	},
+	{
+		"relays that pass the shards back and forth",
+		overlay.Change{File: shards + "/owner/resign.go", Old: `time.Since(r.at) < r.pause`, New: `false`},
+		test{shards + "/owner", "TestResignationsThatDoNotHelpBecomeRare"},
+	},
+	{
 		"a spare that trusts the trigger right after a takeover",
 		overlay.Change{File: pipeline + "/mode.go", Old: `tookShardsAt.Add(pollAfterTakeover)`, New: `tookShardsAt`},
 		test{pipeline, "TestRelayThatTakesShardsPollsAndBlamesNoTrigger"},

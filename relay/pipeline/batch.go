@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -158,6 +159,8 @@ type worker struct {
 	// encoder is nil if events are published as they are stored.
 	encoder   Encoder
 	publisher Publisher
+	// current is the batch that the worker is sending, or nil.
+	current atomic.Pointer[leasedBatch]
 
 	sending, settling *watchdog
 }
@@ -190,12 +193,15 @@ type attemptedBatch struct {
 	unackedByHealthyBroker bool
 }
 
-// attempt calls send once, and decides whether an error of it means an outage of the broker or a
-// poison event (poison.go).
+// attempt calls send once, and decides whether an error of it means an outage of the broker, a
+// poison event (poison.go), or that other relays should try (resign.go).
 func (w *worker) attempt(workCtx context.Context, leased *leasedBatch, send sendFunc) attemptedBatch {
 	b := leased.batch
 	defer w.inFlight.dropPayloads(b)
-	if !w.broker.isHealthy() { // Sending during a known outage would only use up the lease.
+	w.current.Store(leased) // It comes first, so that a resignation either finds the batch or is seen below.
+	defer w.current.Store(nil)
+	// Sending during a known outage would only use up the lease.
+	if !w.broker.isHealthy() || w.resignations.wasClaimedBefore(leased) {
 		return attemptedBatch{leasedBatch: leased, outcomes: allUnsent(b)}
 	}
 	w.sending.begin(b.Started.Add(max(w.config.MaxClaimDuration, b.Lease)))
@@ -216,9 +222,11 @@ func (w *worker) attempt(workCtx context.Context, leased *leasedBatch, send send
 		w.broker.recordSuccess()
 		if hasKind(outcomes, event.Published) {
 			w.outageDetector.sawPublished()
+			w.acknowledgements.received()
 		}
 	case workCtx.Err() != nil || leased.leaseLost.Load():
 		// A shutdown or a lost claim ended the send; the broker did not fail.
+	case w.resignIfUnanswered(workCtx, leased, err):
 	case hasKind(outcomes, event.Unknown) && !w.config.Diagnose(Broker, err).Outage && w.brokerIsHealthy(workCtx, leased):
 		attempted.unackedByHealthyBroker = true
 		w.observe(PoisonSuspected{Batch: b, Took: took, Err: err})

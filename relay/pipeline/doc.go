@@ -52,6 +52,9 @@
 // The database, the broker, a schema registry and the ownership of the table (ownership.go, I11)
 // each have a circuit breaker (breaker.go). Claiming stops while any of them is tripped.
 //
+// A relay with shards whose batches get no acknowledgement resigns, even if its health checks pass,
+// so that another relay can try (resign.go).
+//
 // # Shutdown
 //
 // Cancelling the context of Run stops claiming and releases the batches that no worker has started.

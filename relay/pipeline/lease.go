@@ -33,7 +33,7 @@ type leasedBatch struct {
 	// claimsBefore is the value of deferredSettles.claims at the time when the batch was claimed. A
 	// higher value later shows that the claimer has claimed while the batch was in flight.
 	claimsBefore uint64
-	// leaseLost is set when a renewal finds rows that this relay no longer holds.
+	// leaseLost is set when a renewal finds rows that this relay no longer holds, or the relay resigns.
 	leaseLost atomic.Bool
 
 	mu sync.Mutex
@@ -68,6 +68,7 @@ func (p *Pipeline) startRenewal(ctx context.Context, b event.Batch, claimedAsPoi
 		leased.renewing.Add(1)
 		leased.firstRenewal = time.AfterFunc(time.Until(b.Started.Add(b.Lease/renewalsPerLease)), func() {
 			defer leased.renewing.Done()
+			leased.renewing.Go(func() { p.checkOverdue(ctx, leased) })
 			p.renew(ctx, leased)
 		})
 	}
@@ -122,14 +123,19 @@ func (p *Pipeline) renewOnce(ctx context.Context, leased *leasedBatch) (event.Ro
 	case err != nil:
 		p.storeFailed(err)
 	case renewed.Stale > 0:
-		leased.leaseLost.Store(true)
-		leased.deadline.Expire()
+		leased.abandon()
 		p.observe(Renewed{Rows: renewed})
 	default:
 		leased.extend(begun.Add(leased.batch.Lease))
 		p.observe(Renewed{Rows: renewed})
 	}
 	return renewed, err
+}
+
+// abandon ends the sending of a batch whose rows go to another relay.
+func (leased *leasedBatch) abandon() {
+	leased.leaseLost.Store(true)
+	leased.deadline.Expire()
 }
 
 func (leased *leasedBatch) extend(end time.Time) {

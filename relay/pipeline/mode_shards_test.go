@@ -29,6 +29,9 @@ type fakeShardStore struct {
 	kept atomic.Int64
 	// blocked counts the rows that are left to MarkBlocked.
 	blocked atomic.Int64
+	// hasSpare is the answer of Resign, and resignations counts its calls.
+	hasSpare     bool
+	resignations atomic.Int64
 }
 
 // finishCall has the number of events whose outcome was recorded before a Finish.
@@ -79,6 +82,11 @@ func (s *fakeShardStore) MayDeferSettle(event.Batch) bool { return s.defers }
 func (s *fakeShardStore) KeepShards(context.Context) error {
 	s.kept.Add(1)
 	return nil
+}
+
+func (s *fakeShardStore) Resign(context.Context, event.Batch, time.Time) bool {
+	s.resignations.Add(1)
+	return s.hasSpare
 }
 
 func (s *fakeShardStore) MarkBlocked(_ context.Context, rows int) (bool, error) {

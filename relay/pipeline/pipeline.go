@@ -58,7 +58,7 @@ type Config struct {
 	// SettleGrace more.
 	Grace    time.Duration
 	Observer Observer
-	// Log gets the failures of background jobs; unset: they are not logged.
+	// Log gets resignations and the failures of background jobs; unset: they are not logged.
 	Log *slog.Logger
 }
 
@@ -92,10 +92,12 @@ type Pipeline struct {
 	// These flags are never cleared; see Ready.
 	claimedOnce, awaitedHandover, reachedBroker, reachedRegistry atomic.Bool
 
-	outageDetector outageDetector
-	watchdogs      []*watchdog
-	claiming       *watchdog
-	workers        []*worker
+	outageDetector   outageDetector
+	acknowledgements acknowledgements
+	resignations     resignations
+	watchdogs        []*watchdog
+	claiming         *watchdog
+	workers          []*worker
 }
 
 // New returns a pipeline that starts with Run.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/job"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 )
 
@@ -20,7 +21,8 @@ func (s *Store) Owned() []int64 {
 	return nil
 }
 
-// IsSpare says whether the relay waits without shards, because another one is enough for the table.
+// IsSpare says whether the relay waits without shards, because another one is enough for the table,
+// or because it has resigned.
 func (s *Store) IsSpare() bool {
 	session := s.liveSession()
 	return session != nil && session.owner.Role() == owner.Spare && len(s.Owned()) == 0
@@ -39,6 +41,22 @@ func (s *Store) TookShardsAt() time.Time {
 func (s *Store) KeepShards(ctx context.Context) error {
 	_, err := s.join(ctx)
 	return s.HandleError("take shards", err)
+}
+
+// Resign leaves the shards to other relays, because the broker has acknowledged neither b nor any
+// other batch since acknowledgedAt. It reports false if the relay keeps them; owner.Session.Resign
+// says when. An error ends the session, which frees the shards too, so it is not returned.
+func (s *Store) Resign(ctx context.Context, b event.Batch, acknowledgedAt time.Time) bool {
+	claim, err := claimOf(b)
+	if err != nil || len(claim.rows) == 0 {
+		return false
+	}
+	failure := owner.Failure{FirstRow: cursor.End, LastRow: cursor.Start, AcknowledgedAt: acknowledgedAt}
+	for i := range claim.rows {
+		failure.FirstRow, failure.LastRow = min(failure.FirstRow, claim.rows[i].number), max(failure.LastRow, claim.rows[i].number)
+	}
+	hasResigned, _ := claim.session.owner.Resign(ctx, failure)
+	return hasResigned
 }
 
 // Balance sends a heartbeat, and takes or gives up shards until the relay has its share.

@@ -132,6 +132,7 @@ func (c *connection) buildBatch(ctx context.Context, claim *claim) (event.Batch,
 	if err := c.prepareRows(ctx, claim); err != nil {
 		return event.Batch{}, c.abandon(ctx, claim, err)
 	}
+	c.planner.noteRowsLeft(&claim.plan, len(claim.rows)+claim.blocked > 0)
 	if _, empty := claim.splitScans(); len(empty) > 0 {
 		claim.endScans(empty, false)
 		if claim.needsCrashEntry {
@@ -146,7 +147,7 @@ func (c *connection) buildBatch(ctx context.Context, claim *claim) (event.Batch,
 	// would spin.
 	isStuck := isFull && len(claim.rows)+claim.blocked+len(claim.poisonFailed) == 0
 	batch.More = (batch.More || isFull || claim.leavesShardsUnscanned) && !isStuck
-	c.load.claimed(time.Now(), len(claim.rows)+claim.blocked, batch.More, c.cursor.View().Highest())
+	c.load.claimed(time.Now(), len(claim.rows)+claim.blocked, c.planner.shardsWithRowsLeft(), c.cursor.View().Highest())
 	return batch, nil
 }
 

@@ -33,9 +33,12 @@ func (s *Store) Elapse(d time.Duration) {
 	}
 }
 
+// BehindAfter is how long a backlog lasts before the relay asks for help.
+const BehindAfter = behindAfter
+
 // FallBehind makes the relay's backlog last long enough to ask for help.
 func (s *Store) FallBehind() {
-	s.session.Load().load.claimed(time.Now().Add(-behindAfter), 1, true, 0)
+	s.session.Load().load.claimed(time.Now().Add(-behindAfter), 1, behindShards, 0)
 }
 
 // CalmDown ends the calm time that follows.

@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// A relay has fallen behind if, for the length of behindAfter, every one of its claims has left
-	// rows waiting.
-	behindAfter = time.Second
+	// A relay has fallen behind if, for the length of behindAfter, at least behindShards of its shards
+	// have had rows left. More relays cannot help with a single shard.
+	behindAfter, behindShards = time.Second, 2
 	// calmFor is the shortest time for which the shards stay spread over all relays after a relay has
 	// fallen behind. The table's rate of inserts is measured over that time.
 	calmFor = 3 * time.Minute
@@ -25,8 +25,8 @@ const (
 // forth.
 type load struct {
 	mu sync.Mutex
-	// backlog describes the current run of claims that have all left rows waiting: when it began, and
-	// how many rows the relay has claimed since. since is zero if the last claim has left none.
+	// backlog describes the current time in which behindShards have had rows left: when it began, and
+	// how many rows the relay has claimed since. since is zero if fewer had any after the last claim.
 	backlog struct {
 		since time.Time
 		rows  int
@@ -51,7 +51,7 @@ type drawnNumber struct {
 
 // claimed notes a claim that has sent or blocked the given number of rows. highest is the last
 // number that is known to be drawn.
-func (l *load) claimed(now time.Time, rows int, hasLeftRows bool, highest int64) {
+func (l *load) claimed(now time.Time, rows, shardsWithRowsLeft int, highest int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.latest.at.IsZero() && highest != l.latest.number {
@@ -64,7 +64,7 @@ func (l *load) claimed(now time.Time, rows int, hasLeftRows bool, highest int64)
 		l.backlog.since = time.Time{}
 	}
 	switch {
-	case !hasLeftRows:
+	case shardsWithRowsLeft < behindShards:
 		l.backlog.since = time.Time{}
 	case l.backlog.since.IsZero():
 		l.backlog.since, l.backlog.rows = now, 0

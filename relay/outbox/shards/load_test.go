@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -32,7 +33,7 @@ func (f *simulatedFleet) run(rate float64, length time.Duration) {
 		f.waiting += rate * simulatedStep.Seconds()
 		published := min(f.waiting, relays*f.relayCapacity*simulatedStep.Seconds())
 		f.waiting -= published
-		f.claimed(f.now, int(published/relays), f.waiting > 0, int64(f.drawn))
+		f.claimed(f.now, int(published/relays), min(Count, Count*int(math.Ceil(f.waiting))), int64(f.drawn))
 		if f.isOneRelayEnough(f.now) == f.isSpread {
 			f.isSpread, f.changes = !f.isSpread, append(f.changes, f.now)
 		}
@@ -68,7 +69,7 @@ func TestShardsGatherMinutesAfterABurst(t *testing.T) {
 func TestOutageTeachesNoCapacity(t *testing.T) {
 	f := &simulatedFleet{now: time.Unix(0, 0), relayCapacity: 10_000}
 	f.run(100, time.Minute)
-	f.claimed(f.now, 10, true, int64(f.drawn))
+	f.claimed(f.now, 10, Count, int64(f.drawn))
 	f.interrupted()
 	f.now = f.now.Add(time.Minute)
 	f.run(100, time.Minute)

@@ -46,6 +46,8 @@ type schedule struct {
 	// keysToUnblock are the keys that findRetries could not unblock because a batch had the shard's
 	// delayed rows. They are unblocked when that batch ends.
 	keysToUnblock map[int64]bool
+	// hasRowsLeft is set if the last claim of the shard's queued rows could not take them all.
+	hasRowsLeft bool
 	// skipped is set if the last plan left the shard out because it was reserved. Finish then wakes
 	// the claimer.
 	skipped bool
@@ -361,6 +363,33 @@ func (p *planner) waiting() (events, suspectedPoison bool) {
 		}
 	}
 	return events, suspectedPoison
+}
+
+// noteRowsLeft records in which of its shards a claim leaves rows. A claim that has got nowhere
+// leaves none that more relays could help with.
+func (p *planner) noteRowsLeft(of *plan, hasProgress bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, scan := range of.scans {
+		if !of.isRetry {
+			p.shards[scan.shard].hasRowsLeft = hasProgress && scan.resumeAt != cursor.End
+		}
+	}
+}
+
+// shardsWithRowsLeft counts the relay's shards that have rows for a further batch, whether or not a
+// batch has reserved them.
+func (p *planner) shardsWithRowsLeft() (count int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for id, shard := range p.owner.Shards() {
+		s := &p.shards[id]
+		hasRows := s.hasRowsLeft || s.retriesDue
+		if hasRows && shard.Usable && p.isReady(int64(id)) && !s.hasSuspectedPoison() {
+			count++
+		}
+	}
+	return count
 }
 
 // idleClaimEvery is how often an idle relay runs a whole claim, which also checks the table and its

@@ -83,7 +83,7 @@ func (s *Store) liveSession() *session {
 }
 
 // join returns the live session, or opens one, and notes that the relay wants shards. If the relay
-// had resigned or has used up a quarter of its lease, join first balances, which renews the lease
+// was inactive or has used up a quarter of its lease, join first balances, which renews the lease
 // and takes free shards.
 func (s *Store) join(ctx context.Context) (*session, error) {
 	session, err := s.connect(ctx)
@@ -91,7 +91,7 @@ func (s *Store) join(ctx context.Context) (*session, error) {
 		return nil, err
 	}
 	session.owner.WantShards()
-	if session.owner.Role() != owner.Resigned && session.owner.HasFreshLease() {
+	if session.owner.Role() != owner.Inactive && session.owner.HasFreshLease() {
 		return session, nil
 	}
 	return session, session.owner.Balance(ctx)

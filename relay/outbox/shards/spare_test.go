@@ -2,12 +2,14 @@ package shards_test
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
@@ -58,6 +60,61 @@ func TestFullClaimsAskForHelp(t *testing.T) {
 		require.NoError(t, spare.store.Balance(t.Context()))
 		return len(spare.store.Owned()) == shards.Count/2
 	})
+}
+
+// Workers hold the shards of the backlog all the time, so the claims of the free worker find
+// nothing.
+func TestBacklogInReservedShardsAsksForHelpUnlessItHasOnlyOne(t *testing.T) {
+	t.Parallel()
+	for hotShards, share := range map[int]int{1: 0, 2: shards.Count / 2, 3: shards.Count / 2} {
+		t.Run(fmt.Sprint(hotShards, " shards"), func(t *testing.T) {
+			t.Parallel()
+			q, solo, spare := soloAndSpare(t)
+			solo.Request.Rows = 2
+			q.Exec(`INSERT INTO outbox (key, payload) SELECT key, 'x' FROM generate_series(1, 10),
+				(SELECT min(n)::text AS key FROM generate_series(1, 100) AS n GROUP BY hashtextextended(n::text, 0) & 31 LIMIT $1) AS hot`, hotShards)
+			var held []event.Batch
+			for range hotShards {
+				held = append(held, solo.Claim())
+			}
+			require.Empty(t, solo.Claim().Events)
+			time.Sleep(shards.BehindAfter)
+			require.Empty(t, solo.Claim().Events)
+			for _, b := range held {
+				solo.Publish(b)
+			}
+			solo.Drain()
+			require.NoError(t, solo.store.Balance(t.Context()))
+			for range 3 {
+				rebalance(t, []relay{solo, spare}, share, shards.Count-share)
+			}
+		})
+	}
+}
+
+func TestRelayThatResignsStaysBackUntilItsSuccessorIsGone(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	first := q.idleRelay() // Relays without spares would otherwise share the shards.
+	q.Insert("a1")
+	b := first.Claim()
+	require.False(t, first.store.Resign(t.Context(), b, time.Time{}), "it is alone")
+	second := q.idleRelay()
+	require.True(t, first.store.Resign(t.Context(), b, time.Time{}))
+	require.Len(t, first.store.Owned(), 1, "the batch keeps its shard")
+	first.store.Finish(t.Context(), b, false)
+	outboxtest.Eventually(t, "the other relay publishes the event", func() bool {
+		require.Empty(t, first.Claim().Events)
+		require.NoError(t, first.store.Balance(t.Context()))
+		require.NoError(t, second.store.Balance(t.Context()))
+		return second.Drain() == "a1"
+	})
+	for range 3 {
+		rebalance(t, []relay{first, second}, 0, shards.Count)
+	}
+	require.True(t, first.store.IsSpare())
+	second.store.End()
+	rebalance(t, []relay{first}, shards.Count)
 }
 
 func TestSpareTakesOverFromADeadRelay(t *testing.T) {

@@ -76,7 +76,7 @@ func (s *Session) planBalance(began time.Time, seen signs) {
 		wait = soloBalanceEvery
 	case seen.IsAsked || seen.HasVacancy || owned != d.share:
 		wait = 2 * activeBalanceEvery
-	case s.Role() != Resigned && s.config.IsActive():
+	case s.Role() != Inactive && s.config.IsActive():
 		wait = activeBalanceEvery
 	}
 	s.mu.Lock()
@@ -124,19 +124,20 @@ func (s *Session) updateShare(ctx context.Context, seen signs) (taken []int64, e
 
 // handOver decides when a relay that is no longer a member gives up its shards, and sets its share
 // to zero then. The relay keeps them until another asks for them, or for handoverWait. It does not
-// wait if it has stopped claiming, or if no other relay has a session.
+// wait if it has stopped working or has resigned, or if no other relay has a session.
 func (s *Session) handOver(ctx context.Context, seen signs) error {
 	d := &s.division
 	wasMember := !d.readAt.IsZero()
 	d.readAt = time.Time{}
+	hasWaited := !wasMember && time.Since(d.handoverSince) > handoverWait
 	switch {
 	case d.share == 0:
-	case seen.IsAsked || !s.isWorking() || !wasMember && time.Since(d.handoverSince) > handoverWait:
+	case seen.IsAsked || hasWaited || !s.isWorking() || s.resignation.staysBack:
 		d.share = 0
 	case wasMember:
 		d.handoverSince = time.Now()
 		found, err := ReadOwners(ctx, s.conn, s.config.Keys)
-		if found.Sessions < 2 {
+		if len(found.Sessions) < 2 {
 			d.share = 0
 		}
 		return err

@@ -112,9 +112,8 @@ func (s *Session) close(ctx context.Context) {
 
 // Owners is the result of shards_owners.sql.
 type Owners struct {
-	Now            time.Time
-	Members, Taken []int64
-	Sessions       int
+	Now                      time.Time
+	Members, Taken, Sessions []int64
 }
 
 // ReadOwners lists the relays that want shards, and the shards that have an owner.

@@ -25,7 +25,8 @@
 //     with the end of the session.
 //  2. Only the shard locks protect events. A wrong role costs time or work, and the next balance
 //     corrects it.
-//  3. A relay holds the solo lock only while it claims. So a spare takes over from a relay that
+//  3. A relay holds the solo lock only while it works: it claims or has a batch, and has not
+//     resigned for lack of acknowledgements (resign.go). So a spare takes over from a relay that
 //     cannot publish.
 //  4. A relay that stops being a member keeps publishing until another asks for its shards, for a
 //     second at most.
@@ -76,11 +77,12 @@ type Session struct {
 	// isLeaving is set by Leave.
 	isLeaving atomic.Bool
 
-	// connMu guards conn, locks and division.
-	connMu   sync.Mutex
-	conn     *pgx.Conn
-	locks    locks
-	division division
+	// connMu guards conn, locks, division and resignation.
+	connMu      sync.Mutex
+	conn        *pgx.Conn
+	locks       locks
+	division    division
+	resignation resignation
 
 	// holding keeps all shards from being given up; see Hold.
 	holding sync.Mutex
@@ -92,11 +94,9 @@ type Session struct {
 	// confirmedAt is when the last answered heartbeat was sent. The server counts the lease from a
 	// later moment.
 	confirmedAt time.Time
-	claimedAt   time.Time
+	// workedAt is when the relay last began a claim or ended a batch.
+	workedAt    time.Time
 	nextBalance time.Time
-	// slowBatchAt is when the relay last ended a batch or began a claim after its batches in flight
-	// had kept it from claiming for resignAfter or longer.
-	slowBatchAt time.Time
 	// lackingSince is zero while the session has its share.
 	lackingSince time.Time
 	shards       [Count]Shard
@@ -134,8 +134,6 @@ func (s *Session) FreeShards() (ids []int64) {
 func (s *Session) Reserve(shards []int64) (reserved []int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.noteSlowBatch()
-	s.claimedAt = time.Now()
 	for _, id := range shards {
 		if s.shards[id].Usable {
 			s.shards[id].Reservations++
@@ -149,7 +147,7 @@ func (s *Session) Reserve(shards []int64) (reserved []int64) {
 func (s *Session) Free(shard int64) (isFree bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.noteSlowBatch()
+	s.workedAt = time.Now()
 	s.shards[shard].Reservations--
 	return s.shards[shard].Reservations == 0
 }
@@ -171,12 +169,11 @@ func (s *Session) Hold() (release func()) {
 }
 
 // WantShards notes that the relay is still claiming. A relay that stops claiming gives up its
-// shards; see resignAfter.
+// shards; see inactiveAfter.
 func (s *Session) WantShards() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.noteSlowBatch()
-	s.claimedAt = time.Now()
+	s.workedAt = time.Now()
 }
 
 // TookShardsAt is when the session last got more shards. It is zero while the session has none.

@@ -10,11 +10,12 @@ import (
 type Role int
 
 const (
-	// Resigned is a relay that does not claim, or has not begun to.
-	Resigned Role = iota
+	// Inactive is a relay that has stopped claiming, or has not begun to.
+	Inactive Role = iota
 	// Leaving is a relay that has been told to stop.
 	Leaving
-	// Spare is a relay that waits without shards, because another is enough.
+	// Spare is a relay that waits without shards, because another is enough, or because it has
+	// resigned.
 	Spare
 	// Solo is a member that makes the other relays wait as spares.
 	Solo
@@ -49,15 +50,16 @@ func (s *Session) Leave() {
 // updateRole sends the heartbeat, and sets the locks that follow from its result.
 func (s *Session) updateRole(ctx context.Context) (signs, error) {
 	l, isWorking, isLeaving, isEnough := &s.locks, s.isWorking(), s.isLeaving.Load(), s.config.IsEnough()
-	wantsShards := isWorking && !isLeaving
+	wantsShards := isWorking && !isLeaving && !s.resignation.staysBack
 	var foreign []int64
-	if owned := Owned(s.Shards()); l.member.isHeld {
+	if owned := Owned(s.Shards()); l.member.isHeld || s.resignation.staysBack {
 		foreign = slices.DeleteFunc(All(), func(id int64) bool { return slices.Contains(owned, id) })
 	}
 	seen, err := s.heartbeat(ctx, wantsShards && isEnough && !l.solo.isHeld, foreign, s.division.others)
 	if err != nil {
 		return seen, err
 	}
+	s.resignation.update(isWorking, seen.HasVacancy, s.config.Lease)
 	l.solo.isHeld = l.solo.isHeld || seen.HasBecomeSolo
 	isMember := wantsShards && !seen.HasOtherSolo
 	if err := s.set(ctx, &l.member, isMember); err != nil {
@@ -77,7 +79,7 @@ func (s *Session) updateRole(ctx context.Context) (signs, error) {
 	case isLeaving:
 		s.role = Leaving
 	case !isWorking:
-		s.role = Resigned
+		s.role = Inactive
 	case !isMember:
 		s.role = Spare
 	case l.solo.isHeld:
@@ -88,33 +90,16 @@ func (s *Session) updateRole(ctx context.Context) (signs, error) {
 	return seen, nil
 }
 
-const (
-	// resignAfter is how long a relay keeps its shards without claiming. It then gives them up,
-	// because it may be the only relay that cannot reach the broker. An idle relay claims twice in
-	// that time.
-	resignAfter = 3 * time.Second
-	// slowFor is how long after a slow batch the relay expects further slow ones. Fast batches in
-	// between do not end that time, because a broker's quota delays only some batches.
-	slowFor = time.Minute
-)
+// inactiveAfter is how long a relay keeps its shards without a batch and without claiming. It then
+// gives them up, because it may be the only relay with a tripped circuit breaker. A relay that has
+// nothing to publish claims twice in that time.
+const inactiveAfter = 3 * time.Second
 
-// isWorking says whether the relay should keep its shards, which it does while it claims. It cannot
-// claim while all its workers wait for the broker. If such a long wait has ended recently, the
-// broker is slow rather than unreachable, so the relay also keeps its shards while it has a batch
-// in flight. The batch's deadline bounds that wait.
+// isWorking says whether the relay has a batch, or is ready for one. Whether its batches succeed is
+// for the caller of Resign to judge.
 func (s *Session) isWorking() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return time.Since(s.claimedAt) < resignAfter || s.hasBatch() && s.claimedAt.Sub(s.slowBatchAt) < slowFor
-}
-
-// noteSlowBatch is called with s.mu when a batch ends or a claim begins.
-func (s *Session) noteSlowBatch() {
-	if time.Since(s.claimedAt) >= resignAfter && s.hasBatch() {
-		s.slowBatchAt = time.Now()
-	}
-}
-
-func (s *Session) hasBatch() bool {
-	return slices.ContainsFunc(s.shards[:], func(shard Shard) bool { return shard.Reservations > 0 })
+	hasBatch := slices.ContainsFunc(s.shards[:], func(shard Shard) bool { return shard.Reservations > 0 })
+	return hasBatch || time.Since(s.workedAt) < inactiveAfter
 }

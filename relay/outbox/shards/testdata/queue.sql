@@ -22,7 +22,7 @@ SELECT CASE WHEN @wants_solo::bool THEN pg_try_advisory_lock(@solo_key::int4, 0)
 SELECT statement_timestamp() AS now,
        COALESCE(array_agg(l.objid::int8) FILTER (WHERE l.classid = @member_key::int4::oid), '{}') AS members,
        COALESCE(array_agg(l.objid::int8) FILTER (WHERE l.classid = @shard_key::int4::oid), '{}') AS taken,
-       count(*) FILTER (WHERE l.classid = @session_key::int4::oid) AS sessions
+       COALESCE(array_agg(l.objid::int8) FILTER (WHERE l.classid = @session_key::int4::oid), '{}') AS sessions
 FROM pg_locks AS l
 WHERE l.locktype = 'advisory' AND l.objsubid = 2 AND l.granted
   AND l.database = (SELECT d.oid FROM pg_database AS d WHERE d.datname = current_database());

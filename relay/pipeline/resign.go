@@ -1,0 +1,109 @@
+package pipeline
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/job"
+	"github.com/relayfleet/relayfleet/relay/problem"
+)
+
+// This file notices that a relay with shards gets no acknowledgements, and makes it resign. A batch
+// that is only slow is no reason for that: it must have failed, or the broker's health check must
+// fail too.
+
+const (
+	// shortestSilence keeps a change of leader from causing a resignation under a short lease.
+	shortestSilence = 5 * time.Second
+	// overdueCheckTimeout bounds the health check for a batch that is past its first deadline.
+	overdueCheckTimeout = 5 * time.Second
+)
+
+// acknowledgements knows for how long the broker has not acknowledged the batches of a relay.
+type acknowledgements struct {
+	mu     sync.Mutex
+	lastAt time.Time
+	// missingSince is the start of the first batch that has failed after lastAt, or zero.
+	missingSince time.Time
+}
+
+func (a *acknowledgements) received() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.lastAt, a.missingSince = time.Now(), time.Time{}
+}
+
+// missed notes a batch without an answer, and reports whether the relay should resign. It should
+// after half a lease without any acknowledgement, which is how long the broker has for a request.
+//
+// Suspected poison events are sent alone, so no other batch can be acknowledged meanwhile. They
+// count only after another failure, but then at once, before they use up an attempt.
+func (a *acknowledgements) missed(leased *leasedBatch) (lastAt time.Time, shouldResign bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	hasFailedBefore := !a.missingSince.IsZero()
+	if !hasFailedBefore {
+		a.missingSince = leased.batch.Started
+	}
+	if leased.claimedAsPoison {
+		return a.lastAt, hasFailedBefore
+	}
+	silence := min(time.Since(a.missingSince), time.Since(a.lastAt))
+	return a.lastAt, silence >= max(leased.batch.Lease/2, shortestSilence)
+}
+
+// resignations lets one batch at a time cause a resignation.
+type resignations struct {
+	mu sync.Mutex
+	// nextClaim is the first claim after the last resignation, as deferredSettles.claims counts them.
+	nextClaim atomic.Uint64
+}
+
+// wasClaimedBefore is true for a batch whose shards the relay has given up since the claim.
+func (r *resignations) wasClaimedBefore(leased *leasedBatch) bool {
+	return leased.claimsBefore < r.nextClaim.Load()
+}
+
+// resignIfUnanswered is called after the broker has failed a batch with err. If the relay resigns,
+// it abandons all its sends, because a shard changes its owner only between batches. That counts as
+// an outage, and costs no event an attempt.
+func (p *Pipeline) resignIfUnanswered(ctx context.Context, leased *leasedBatch, err error) (hasResigned bool) {
+	store, isByShard := p.config.Store.(ShardStore)
+	if !isByShard || p.config.Diagnose(Broker, err).Code != problem.Unreachable {
+		return false
+	}
+	p.resignations.mu.Lock()
+	defer p.resignations.mu.Unlock()
+	if p.resignations.wasClaimedBefore(leased) {
+		return true
+	}
+	acknowledgedAt, shouldResign := p.acknowledgements.missed(leased)
+	if !shouldResign || !store.Resign(ctx, leased.batch, acknowledgedAt) {
+		return false
+	}
+	p.config.Log.Warn("broker acknowledges nothing, leaving the shards to other relays", "dependency", Broker, "error", err)
+	p.resignations.nextClaim.Store(p.deferred.claims.Load() + 1)
+	p.broker.trip(err)
+	for _, w := range p.workers {
+		if sent := w.current.Load(); sent != nil {
+			sent.abandon()
+		}
+	}
+	return true
+}
+
+// checkOverdue checks the broker if a batch is still being sent at its first deadline. It runs
+// beside the renewal of the lease, and ends with it. On connections that hang, the send itself fails
+// only after several timeouts in a row, whose sum depends on the number of brokers.
+func (p *Pipeline) checkOverdue(ctx context.Context, leased *leasedBatch) {
+	if _, isByShard := p.config.Store.(ShardStore); !isByShard || job.Sleep(ctx, time.Until(deadline(leased.batch))) != nil {
+		return
+	}
+	bounded, cancel := context.WithTimeout(ctx, overdueCheckTimeout)
+	defer cancel()
+	if err := p.config.CheckBroker(bounded); err != nil && ctx.Err() == nil {
+		p.resignIfUnanswered(ctx, leased, err)
+	}
+}

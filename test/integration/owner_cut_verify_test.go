@@ -1,0 +1,222 @@
+//go:build verify
+
+package integration
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/releases"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
+)
+
+// In these tests relays lose the broker, but not the database.
+
+const (
+	cutLease = 10 * time.Second
+	// longestTakeover is how long events may wait beside a healthy spare.
+	longestTakeover = cutLease + 10*time.Second
+	resignationLine = "leaving the shards to other relays"
+)
+
+// proxiedRelay has its own way to the broker.
+type proxiedRelay struct {
+	*relay
+	proxy *testnet.KafkaProxy
+}
+
+// dropRecords lets the produce requests vanish that contain part. All other requests pass.
+func (r proxiedRelay) dropRecords(part string) {
+	r.proxy.OnProduce(func(request testnet.KafkaRequest, forward func() ([]byte, error)) ([]byte, error) {
+		if !bytes.Contains(request.Raw, []byte(part)) {
+			return forward()
+		}
+		<-r.f.t.Context().Done()
+		return nil, net.ErrClosed
+	})
+}
+
+func (r proxiedRelay) drop() { r.dropRecords("") }
+
+func (r proxiedRelay) heal() { r.dropRecords("no request has this") }
+
+func (r proxiedRelay) resignations() int { return strings.Count(r.log(), resignationLine) }
+
+func newCutFleet(t *testing.T, delivery settings.Delivery) *fleet {
+	t.Helper()
+	f := newQueueFleet(t)
+	if delivery == settings.ExactlyOnce {
+		f.deliveringExactlyOnce()
+	}
+	f.SetLease(cutLease)
+	f.Settings.Retry = settings.Retry{MaxAttempts: 3}
+	f.consume()
+	f.Faults.Record("relays lose the broker", "broker")
+	return f
+}
+
+// startProxied starts a relay, and waits until it is ready and has that many shards.
+func (f *fleet) startProxied(owned int) proxiedRelay {
+	f.t.Helper()
+	proxy := testnet.NewKafkaProxy(f.t, broker.Addresses()[0])
+	r := proxiedRelay{f.startVia(proxy), proxy}
+	require.Eventually(f.t, r.isReady, soon, often)
+	r.awaitShards(owned)
+	return r
+}
+
+// produceForKeys commits five events a second, and returns when the first have arrived.
+func (f *fleet) produceForKeys(keys int) (stop func()) {
+	stop = f.produceWith(load.Plan{Keys: keys, EventsPerTransaction: 1, Writers: 1}, 5)
+	f.awaitReceipts(5)
+	return stop
+}
+
+// requireDeliveredWithin allows no FAILED event, and no event that has waited for longer than limit.
+func (f *fleet) requireDeliveredWithin(limit time.Duration) {
+	f.t.Helper()
+	if f.Settings.Delivery == settings.ExactlyOnce {
+		f.requireOnceInOrder()
+	} else {
+		f.requireDelivered()
+	}
+	var longest time.Duration
+	require.NoError(f.t, f.Owner.QueryRow(f.t.Context(),
+		"SELECT max(published_at - placed_at) FROM orders JOIN receipts USING (event_id)").Scan(&longest))
+	f.t.Log("the longest wait was", longest)
+	require.Less(f.t, longest, limit)
+}
+
+func TestOwnerCutOffLeavesItsShardsToASpare(t *testing.T) {
+	t.Parallel()
+	for name, cut := range map[string]func(proxiedRelay){
+		"down": func(r proxiedRelay) { r.proxy.Cut() },
+		"hang": func(r proxiedRelay) { r.proxy.Freeze() },
+		"drop": proxiedRelay.drop,
+	} {
+		for _, delivery := range []settings.Delivery{settings.AtLeastOnce, settings.ExactlyOnce} {
+			for _, keys := range []int{1, 200} {
+				t.Run(fmt.Sprint(name, " ", delivery, " ", keys), func(t *testing.T) {
+					t.Parallel()
+					f := newCutFleet(t, delivery)
+					owner, spare := f.startProxied(shards.Count), f.startProxied(0)
+					stop := f.produceForKeys(keys)
+					cut(owner)
+					require.Eventually(t, func() bool { return spare.ownedShards() == shards.Count }, 2*longestTakeover, often)
+					require.Never(t, func() bool { return owner.ownedShards() > 0 }, cutLease, often)
+					stop()
+					f.requireDeliveredWithin(longestTakeover)
+				})
+			}
+		}
+	}
+}
+
+func TestOwnerCutOffTakesNoShareOfABacklog(t *testing.T) {
+	t.Parallel()
+	f := newCutFleet(t, settings.ExactlyOnce)
+	first, second, third := f.startProxied(shards.Count), f.startProxied(0), f.startProxied(0)
+	f.spread(first.relay, second.relay, third.relay)
+	f.requireDelivered()
+	stop := f.produceForKeys(200)
+	first.drop()
+	first.awaitLog(resignationLine)
+	first.awaitShards(0)
+	f.spread(second.relay, third.relay)
+	require.Never(t, func() bool { return first.ownedShards() > 0 }, cutLease, often)
+	stop()
+	f.requireDeliveredWithin(longestTakeover)
+}
+
+func TestOwnerCutOffReturnsWhenItsSuccessorFails(t *testing.T) {
+	t.Parallel()
+	f := newCutFleet(t, settings.ExactlyOnce)
+	working, waiting := f.startProxied(shards.Count), f.startProxied(0)
+	stop := f.produceForKeys(2)
+	for range 3 {
+		working.drop()
+		waiting.awaitShards(shards.Count)
+		working.heal()
+		require.Eventually(t, func() bool { return f.count("true") < 3 }, soon, often)
+		working, waiting = waiting, working
+	}
+	working.kill()
+	waiting.awaitShards(shards.Count)
+	stop()
+	f.requireDeliveredWithin(longestTakeover)
+}
+
+func TestOwnerCutOffLikeItsSpareKeepsTheShardsForAWhile(t *testing.T) {
+	t.Parallel()
+	f := newCutFleet(t, settings.AtLeastOnce)
+	f.Settings.Retry = settings.Retry{}
+	first, second := f.startProxied(shards.Count), f.startProxied(0)
+	stop := f.produceForKeys(200)
+	first.drop()
+	second.drop()
+	second.awaitLog(resignationLine)
+	first.awaitShards(shards.Count)
+	second.heal()
+	require.Never(t, func() bool { return first.resignations() > 1 }, cutLease, often)
+	second.awaitShards(shards.Count)
+	stop()
+	f.requireDeliveredWithin(soon)
+	require.Equal(t, []int{2, 1}, []int{first.resignations(), second.resignations()})
+}
+
+func TestOwnerCutOffWithoutASpareKeepsItsShards(t *testing.T) {
+	t.Parallel()
+	f := newCutFleet(t, settings.AtLeastOnce)
+	alone := f.startProxied(shards.Count)
+	stop := f.produceForKeys(200)
+	alone.drop()
+	require.Never(t, func() bool { return alone.ownedShards() == 0 }, longestTakeover, often)
+	alone.heal()
+	stop()
+	f.requireDeliveredWithin(soon)
+	require.Zero(t, alone.resignations())
+}
+
+func TestOwnerCutOffIsReplacedByAnEarlierVersion(t *testing.T) {
+	t.Parallel()
+	for commit, share := range map[string]int{releases.WithSpares: 0, releases.WithV1beta1: shards.Count / 2} {
+		t.Run(commit, func(t *testing.T) {
+			t.Parallel()
+			previous := buildVersion(t, commit)
+			f := newCutFleet(t, settings.ExactlyOnce)
+			owner := f.startProxied(shards.Count)
+			f.Binary = previous
+			other := f.startProxied(share)
+			stop := f.produceForKeys(50)
+			owner.drop()
+			other.awaitShards(shards.Count)
+			require.Never(t, func() bool { return owner.ownedShards() > 0 }, cutLease, often)
+			stop()
+			f.requireDeliveredWithin(longestTakeover)
+		})
+	}
+}
+
+// No other event is acknowledged meanwhile, so each relay has to assume that it is cut off.
+func TestOwnerCutOffByAPoisonEventStillFailsIt(t *testing.T) {
+	t.Parallel()
+	f := newCutFleet(t, settings.AtLeastOnce)
+	f.Settings.Kafka.Compression = settings.CompressionNone // The proxy has to find the event.
+	relays := []proxiedRelay{f.startProxied(shards.Count), f.startProxied(0)}
+	poison := load.NewEvent("poison", 100)
+	for _, r := range relays {
+		r.dropRecords(poison.ID.String())
+	}
+	require.NoError(t, load.NewProducer(f.Tables, load.Plan{}).Commit(t.Context(), poison))
+	require.Eventually(t, func() bool { return f.count("status = 'FAILED'") == 1 }, 2*soon, often)
+	t.Log("resignations:", relays[0].resignations(), relays[1].resignations())
+}
