@@ -193,7 +193,7 @@ WHERE e.follows AND e.number < k.below;
 SELECT statement_timestamp() AS now, current_setting('transaction_read_only')::bool AS read_only,
        CASE WHEN @has_dead_rows::bool THEN true ELSE EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL) END AS has_delayed,
        CASE WHEN @has_dead_rows::bool THEN true ELSE EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL) END AS has_halted,
-       (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s) AS sequence_position,
+       LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)) AS sequence_position,
        ARRAY(SELECT w FROM unnest(@long_writers::xid[]) AS w
              WHERE age(w) <= age(pg_snapshot_xmax(pg_current_snapshot())::xid)
                 OR w = ANY (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))) AS open_writers;
@@ -762,7 +762,7 @@ WHERE o.ctid = ANY (@tids::tid[]) AND convert_to(concat(o."id", ' ', o."event_id
 -- snapshot_age counts the transactions since the oldest snapshot of this database, or of a standby
 -- with feedback.
 /* relayfleet:survey_state */
-SELECT (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s) AS sequence_position,
+SELECT LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)) AS sequence_position,
        ARRAY(SELECT w FROM unnest(@long_writers::xid[]) AS w
              WHERE age(w) <= age(pg_snapshot_xmax(pg_current_snapshot())::xid)
                 OR w = ANY (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))) AS open_writers,
@@ -1277,7 +1277,7 @@ JOIN pg_class AS c ON c.oid = q.seqrelid;
 -- The position of the sequence that orders the table: each number that it gives from here on is
 -- higher.
 /* relayfleet:sequence_position */
-SELECT (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s);
+SELECT LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s));
 
 -- Whether an unpublished row has a number above the sequence's position, so that new events of its
 -- key would overtake it.
@@ -1286,20 +1286,20 @@ SELECT (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq 
 /* relayfleet:sequence_behind */
 SELECT (
     SELECT o."id" FROM ONLY "public"."outbox" AS o
-    WHERE o."id" > (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)
+    WHERE o."id" > LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s))
     ORDER BY o."id" LIMIT 1
 ) IS NOT NULL AND (EXISTS (
     SELECT FROM generate_series(0::int8, 31) AS n (shard) CROSS JOIN LATERAL (
         SELECT FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = n.shard AND o."id" > (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = n.shard AND o."id" > LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s))
         LIMIT 1) AS r
 ) OR EXISTS (
     SELECT FROM ONLY "public"."outbox" AS o
-    WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL AND o."id" > (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)
+    WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL AND o."id" > LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s))
 ) OR EXISTS (
     SELECT FROM ONLY "public"."outbox" AS o
-    WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL AND o."id" > (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)
+    WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL AND o."id" > LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s))
 ));
 
 -- Finds the relays' own tables beside the outbox and in their own schema. Of two with one name, the

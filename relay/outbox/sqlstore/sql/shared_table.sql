@@ -21,8 +21,15 @@
 CASE WHEN since > {{.UnsetUntil}} THEN since ELSE created END
 {{- end}}
 
--- Every number that the sequence gives from here on is higher.
+-- Every number that the sequence gives from here on is higher. It reads the sequence twice, because
+-- a read can see a value 32 ahead while nextval writes that to the WAL. If both reads do, the
+-- sequence has passed the first value between them. pg_sequence_last_value would be exact, but it
+-- takes the lock by which writers.sql recognises writers.
 {{define "sequencePosition" -}}
+LEAST({{template "sequenceRead" .}}, {{template "sequenceRead" .}})
+{{- end}}
+
+{{define "sequenceRead" -}}
 (SELECT s.last_value - (NOT s.is_called)::int4 FROM {{.Sequence}} AS s)
 {{- end}}
 
