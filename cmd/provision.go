@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -62,6 +63,13 @@ func (f *provisionFlags) run(ctx context.Context) error {
 	log := newLog(false).With(resourceAttr("fleet", s.Fleet.Namespace, s.Fleet.Name))
 	f.changes.Show = func(statement string) { log.Info("changing the database", "statement", statement) }
 	f.changes.Note = func(sentence string) { log.Info("about the table", "note", sentence) }
+	f.changes.Warn = func(p report.Publication) {
+		log.Warn("subscribers need the same DDL", "note", p.Warning())
+		isKnown := slices.ContainsFunc(f.created.Publications, func(known report.Publication) bool { return known.Name == p.Name })
+		if !isKnown && len(f.created.Publications) < report.MaxPublications {
+			f.created.Publications = append(f.created.Publications, p)
+		}
+	}
 	for deadline := time.Now().Add(f.wait); ; {
 		failure := f.provision(ctx, s, log)
 		switch {

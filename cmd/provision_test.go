@@ -71,4 +71,18 @@ database: {uriFile: %s, tls: {caFile: %s}}, kafka: {bootstrapServers: ["127.0.0.
 		GRANT ALL ON old TO owner; GRANT SELECT ON old_id_seq TO owner`)
 	require.NoError(t, err)
 	require.Contains(t, provision(config("old", "AtLeastOnce"), asOwner), `"step":"Table","code":"PermissionDenied"`, "the login may use the table, but not grant it")
+
+	_, err = conn.Exec(t.Context(), `CREATE PUBLICATION a FOR ALL TABLES; CREATE PUBLICATION b FOR ALL TABLES; CREATE PUBLICATION c FOR ALL TABLES;
+		CREATE PUBLICATION U&"line\000Dbreak" FOR ALL TABLES`)
+	require.NoError(t, err)
+	replicated := config("replicated", "AtLeastOnce")
+	text, err := run(t, "schema", "apply", "--config", replicated, "--uri-file", uri("shop", "owner"), "--dry-run")
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)\n-- warning: publication "line break" [^\n]*subscriber[^\n]*: "public"."replicated"\n.*CREATE TABLE`, text)
+	require.Empty(t, provision(replicated, asOwner))
+	result, err := os.ReadFile(filepath.Join(dir, "result"))
+	require.NoError(t, err)
+	const tables = `"newTables": ["\"public\".\"replicated\""]`
+	require.JSONEq(t, `{"created": {"table": true, "publications": [
+		{"name": "\"a\"", `+tables+`}, {"name": "\"b\"", `+tables+`}, {"name": "\"c\"", `+tables+`}]}}`, string(result))
 }

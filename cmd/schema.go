@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/relayfleet/relayfleet/relay"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/schema"
 )
 
@@ -110,7 +111,9 @@ column in batches, and for --existing-rows skip.`,
 				missing = true
 				fmt.Fprintln(c.OutOrStdout(), strings.TrimSpace(statement))
 			}
-			changes.Note = func(sentence string) { fmt.Fprintln(c.ErrOrStderr(), "-- "+strings.ReplaceAll(sentence, "\n", " ")) }
+			oneLine := strings.NewReplacer("\n", " ", "\r", " ") // Either would end the SQL comment.
+			changes.Note = func(sentence string) { fmt.Fprintln(c.ErrOrStderr(), "-- "+oneLine.Replace(sentence)) }
+			changes.Warn = func(p report.Publication) { changes.Note("warning: " + p.Warning()) }
 			left, err := checker.Apply(c.Context(), changes)
 			switch {
 			case err != nil:

@@ -45,7 +45,8 @@ func newSelftest() *cobra.Command {
 The test writes events to a scratch outbox in a new schema and publishes them to the scratch topic.
 It kills relays after the broker has acknowledged a batch but before they record that, and then
 reads the topic back. A run takes about a minute, removes its schema afterwards, and never touches
-the fleet's table.
+the fleet's table. It refuses a database with a publication FOR ALL TABLES, because the scratch
+tables would stop its subscribers.
 
 The exit status is 0 if the test passed, 2 if it failed, 3 if it was inconclusive, and 1 after an
 error.`,
@@ -56,6 +57,8 @@ error.`,
 	f.source.add(c)
 	c.Flags().StringVar(&f.options.Topic, "scratch-topic", "", "an existing, empty topic for the events of the test (required)")
 	c.Flags().StringVar(&f.options.OwnerURIFile, "owner-uri-file", "", "a file with the connection URI of a role that may create a schema (default: the relays' login)")
+	c.Flags().BoolVar(&f.options.IgnorePublications, "ignore-publications", false,
+		"run despite a publication FOR ALL TABLES; only if it has no subscriber, which the test would stop")
 	c.Flags().IntVar(&f.options.Kills, "kills", 15, "the number of relays to kill; each takes about three seconds")
 	c.Flags().StringVarP(&f.output, "output", "o", "text", "the output format: text or json")
 	c.Flags().BoolVar(&f.isChild, "child", false, "run one relay of a test")

@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -124,6 +125,7 @@ func (r *Relay) applySchema(ctx context.Context, db *postgres.DB) error {
 		KeepTriggers: true, // Adding a trigger would wait for a lock on a table in use.
 		Show:         r.logStatement,
 		Note:         func(sentence string) { r.log.Info("about the table", "note", sentence) },
+		Warn:         func(p report.Publication) { r.log.Warn("subscribers need the same DDL", "note", p.Warning()) },
 	})
 	switch {
 	case err == nil:

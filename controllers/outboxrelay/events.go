@@ -63,6 +63,9 @@ func (r *reconciler) recordCreated(s *relayScope, job types.UID, created report.
 	if created.Additions {
 		record(corev1.EventTypeNormal, "TableCompleted", "created what "+table+" lacked; the Job's log has the statements")
 	}
+	if len(created.Publications) > 0 {
+		record(corev1.EventTypeWarning, "SubscribersNeedDDL", describePublications(created.Publications))
+	}
 	switch size := fmt.Sprintf(" (partitions: %d, replicas: %d)", created.Partitions, created.Replicas); {
 	case !created.Topic:
 	case created.Replicas == 0:

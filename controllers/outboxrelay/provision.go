@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -205,6 +206,25 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	s.provisioning = s.unfinishedProvisioning()
 	delay := min(max(s.now.Sub(s.state.provisionFailure.since)/4, shortestProvisionDelay), longestProvisionDelay)
 	return r.repeatAfter(ctx, s, job, exit.FinishedAt.Add(delay))
+}
+
+// describePublications is one text for all publications, because Kubernetes merges events that
+// differ only in their text. The Job's result is untrusted, so the names are clamped.
+func describePublications(publications []report.Publication) string {
+	var warnings []string
+	for _, p := range publications {
+		p.Name = backlog.ClampName(p.Name)
+		for _, tables := range [][]string{p.NewTables, p.AlteredTables} {
+			for i, table := range tables {
+				tables[i] = backlog.ClampName(table)
+			}
+		}
+		warnings = append(warnings, p.Warning())
+	}
+	if len(publications) >= report.MaxPublications {
+		warnings = slices.Insert(warnings, 0, "the Job's log names every publication")
+	}
+	return strings.Join(warnings, "; ")
 }
 
 // provisionExit is nil while the Job runs. It falls back on the Job's conditions, because a pod can

@@ -102,12 +102,16 @@ func TestProvisionRecordsWhatItCreatesAndExplainsANewName(t *testing.T) {
 	f.startOperator()
 	job := jobs.job("orders-provision", "")
 	require.Contains(t, job.Spec.Template.Spec.Containers[0].Env, corev1.EnvVar{Name: settings.DestinationVariable, Value: `{"protect":true}`})
-	f.endProvision(job, 0, `{"created": {"table": true, "topic": true, "partitions": 6, "replicas": 1}}`, 0)
+	f.endProvision(job, 0, `{"created": {"table": true, "topic": true, "partitions": 6, "replicas": 1,
+		"publications": [{"name": "copy", "newTables": ["outbox", "line\nbreak"]}, {"name": "report", "alteredTables": ["replay"]}]}}`, 0)
 	f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionTrue, conditions.ReasonProvisioned)
 	require.Equal(t, `created table "public.outbox"`, f.event("TableCreated").Note)
 	topic := f.event("TopicCreated")
 	require.Contains(t, topic.Note, `topic "orders.events" (partitions: 6, replicas: 1)`)
 	require.Equal(t, corev1.EventTypeWarning, topic.Type, "the spec did not ask for one replica")
+	replicated := f.event("SubscribersNeedDDL")
+	require.Equal(t, corev1.EventTypeWarning, replicated.Type)
+	require.Regexp(t, `^publication copy .*subscriber.*: outbox, ; publication report .*: the new columns of replay$`, replicated.Note)
 	before := f.deployment().Spec.Template
 
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Topic = "orders.evnets" })

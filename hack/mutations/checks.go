@@ -47,6 +47,31 @@ var checkMutations = []mutation{
 		test{schemaCheck, "TestPeriodicCheckDoesNotReadInvisibleRows"},
 	},
 	{
+		"a position from one read of the sequence",
+		overlay.Change{File: sqlstore + "/sql/shared_table.sql", Old: `, {{template "sequenceRead" .}})`, New: `)`},
+		test{schemaCheck, "TestSequencePositionIgnoresOneReadThatIsTooHigh"},
+	},
+	{
+		"a check that overlooks a cached sequence",
+		overlay.Change{File: schemaCheck + "/check.go", Old: `r.judge(rules.CachedSequence)`},
+		test{schemaCheck, "TestCachedSequenceWarnsWithoutOrdering"},
+	},
+	{
+		"a check that overlooks a cascading foreign key",
+		overlay.Change{File: schemaCheck + "/check.go", Old: `rules.Cascades, `},
+		test{schemaCheck, "TestForeignKeysThatDeleteOrChangeEventsWarn"},
+	},
+	{
+		"a schema apply that overlooks publications",
+		overlay.Change{File: schemaCheck + "/apply.go", Old: `p.findPublications(ctx)`},
+		test{schemaCheck, "TestApplyFirstNamesWhatSubscribersNeed"},
+	},
+	{
+		"a selftest that overlooks publications",
+		overlay.Change{File: "relay/selftest/scratch.go", Old: `case ignorePublications:`, New: `default:`},
+		test{"relay/selftest", "TestDatabaseThatPublishesAllTablesIsRefused"},
+	},
+	{
 		"an error with the detail that a trigger has raised",
 		overlay.Change{File: "relay/postgres/errors.go", Old: ` || server.Where != ""`},
 		test{"relay/postgres", "TestErrorsHaveDetailAndHintButNoData"},

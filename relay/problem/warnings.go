@@ -39,6 +39,12 @@ var (
 		Action: "Bring the standby back or remove it from `synchronous_standby_names`, and the relays resume on their own. " +
 			"Do not cancel the [waiting sessions](findings.md#a-missing-standby).",
 	})
+	ForeignKeyCascades = define("ForeignKeyCascades", Row{
+		Dependency: Schema, Severity: Warning,
+		Message: "a foreign key can delete or change its events before they are published",
+		Meaning: "A [foreign key](../guides/tables.md#foreign-keys) of the table or a partition has ON DELETE CASCADE, " +
+			"or an action that changes a column of the event. An event that is still waiting is then lost or altered.",
+	})
 	DefaultGrants = define("DefaultGrants", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "default privileges let roles other than the application's read or write it",
@@ -100,6 +106,12 @@ var (
 		Meaning: "Relays cannot verify that the ordering column increases with every insert, as ordering by key requires. " +
 			"The role lacks SELECT on the sequence, the column's default wraps the sequence in an expression, or the increment is above 1.",
 		Action: "Run `relayfleet schema apply --role` to grant SELECT on the sequence. `schema check` reports the other causes.",
+	})
+	SequenceCached = define("SequenceCached", Row{
+		Dependency: Schema, Severity: Warning,
+		Message: "its sequence has a CACHE above 1, which delays events by seconds",
+		Meaning: "With `ordering.mode: None`, the sequence of the ordering column has a CACHE above 1. " +
+			"Sessions then insert [rows with a low number](findings.md#rows-with-a-low-number), which wait for seconds. Give it `CACHE 1`.",
 	})
 	IndexLimitsKeys = define("IndexLimitsKeys", Row{
 		Dependency: Schema, Severity: Warning,

@@ -1,6 +1,12 @@
 package report
 
-import "github.com/relayfleet/relayfleet/relay/problem"
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+)
 
 // ProvisionResult is the termination message of a Job of spec.provision.
 type ProvisionResult struct {
@@ -32,6 +38,30 @@ type Created struct {
 	// Partitions and Replicas are those of the new topic, or 0 if they are unknown.
 	Partitions int `json:"partitions,omitempty"`
 	Replicas   int `json:"replicas,omitempty"`
+	// Publications are the first MaxPublications of those that include the new tables or columns.
+	Publications []Publication `json:"publications,omitempty"`
+}
+
+// MaxPublications keeps a result within the 4,096 bytes of a termination message.
+const MaxPublications = 3
+
+// Publication is a publication of logical replication, with what is about to be added to it. All
+// names are quoted as in SQL.
+type Publication struct {
+	Name      string   `json:"name"`
+	NewTables []string `json:"newTables,omitempty"`
+	// AlteredTables exist, and get new columns.
+	AlteredTables []string `json:"alteredTables,omitempty"`
+}
+
+// Warning tells the user what the publication's subscribers need.
+func (p Publication) Warning() string {
+	needed := slices.Clone(p.NewTables)
+	for _, table := range p.AlteredTables {
+		needed = append(needed, "the new columns of "+table)
+	}
+	return fmt.Sprintf("publication %s includes what is being created, so create it on every subscriber too, or replication stops there: %s",
+		p.Name, strings.Join(needed, ", "))
 }
 
 // ProvisionStep says what has failed, and with which login.

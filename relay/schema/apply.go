@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -101,6 +102,8 @@ type planner struct {
 	facts    facts.Facts
 	findings []Finding
 	changes  Changes
+	// altered are the existing tables that get new columns.
+	altered []outbox.Table
 	ddl.Plan
 }
 
@@ -117,7 +120,11 @@ func (p *planner) planAll(ctx context.Context) error {
 		return err
 	}
 	p.planDestinations()
-	return p.planWakeTrigger(ctx)
+	if err := p.planWakeTrigger(ctx); err != nil {
+		return err
+	}
+	p.findPublications(ctx)
+	return nil
 }
 
 // note skips an empty sentence.
@@ -152,6 +159,9 @@ func (p *planner) planFixes(ctx context.Context) error {
 		fixes = append(fixes, ddl.RecordAdoption(p.facts, p.changes.ExistingRows))
 	}
 	p.Statements = ddl.Distinct(fixes)
+	if len(p.facts.Planned) > 0 {
+		p.altered = append(p.altered, p.facts.Table)
+	}
 	return nil
 }
 
@@ -218,6 +228,7 @@ func (p *planner) planAuditColumn() {
 	case !audit.Exists || audit.KeepsRows:
 	case audit.MayAlter:
 		p.Statements = append(p.Statements, "ALTER TABLE "+audit.SQL()+" ADD COLUMN IF NOT EXISTS discarded_row json;")
+		p.altered = append(p.altered, audit.Table)
 	default:
 		p.note("only its owner can add the column discarded_row to " + audit.SQL() + ": until then no event can be discarded")
 	}

@@ -252,8 +252,8 @@ func (c *Checker) checkTheRest(ctx context.Context, r *run) {
 		if isWorking {
 			checkWorkingTable(ctx, r)
 		}
-		r.judge(rules.Subscriptions, rules.SecondJournal, rules.KeptRows, rules.AuditTable, rules.DestinationTable, rules.Unlogged,
-			rules.ChildTables, rules.ManyPartitions, rules.UpdateTriggers, rules.Retention)
+		r.judge(rules.Cascades, rules.Subscriptions, rules.SecondJournal, rules.KeptRows, rules.AuditTable, rules.DestinationTable,
+			rules.Unlogged, rules.ChildTables, rules.ManyPartitions, rules.UpdateTriggers, rules.Retention)
 		if !r.hasEnded() {
 			r.ask(ctx, rules.VanishingRows(c.swapCounters(r.facts.Counters())))
 		}
@@ -276,6 +276,7 @@ func checkConstraintsAndIndexes(ctx context.Context, r *run) {
 	r.ask(ctx, rules.PublishedRow(r.findings), rules.NullableColumns)
 	r.judge(rules.UnverifiedSequence)
 	r.read(ctx, facts.ReadNumbers)
+	r.judge(rules.CachedSequence)
 	r.ask(ctx, rules.SequenceRange)
 	if !r.isBlocked() {
 		r.ask(ctx, rules.ReusedSequence)

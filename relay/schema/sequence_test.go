@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema"
@@ -50,4 +51,39 @@ func TestReplacedTableWaitsForTheGrantOnItsSequence(t *testing.T) {
 	requireProblem(t, check.Check(t.Context()), problem.PermissionDenied, "sequence")
 	database.Exec(t, d.Owner, grant)
 	require.NoError(t, check.Check(t.Context()))
+}
+
+func TestCachedSequenceWarnsWithoutOrdering(t *testing.T) {
+	t.Parallel()
+	d := newQueue(t)
+	database.Exec(t, d.Owner, `ALTER TABLE outbox ALTER id SET CACHE 50, ADD serial bigserial, ADD computed bigint NOT NULL;
+		ALTER SEQUENCE outbox_serial_seq CACHE 2; CREATE SEQUENCE "Odd one" CACHE 20; ALTER TABLE outbox ALTER computed SET DEFAULT nextval('"Odd one"') * 10`)
+	require.Nil(t, find(checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard)), problem.SequenceCached), "with ordering, it blocks")
+	// The identity comes last: its cache does no harm while another column orders the rows.
+	for _, c := range [][2]string{{"serial", "outbox_serial_seq has CACHE 2,"}, {"computed", `"Odd one" has CACHE 20,`}, {"", "outbox_id_seq has CACHE 50,"}} {
+		d.Mapping.Sequence = c[0]
+		findingCase{code: problem.SequenceCached, severity: schema.Warning, details: []string{"sequence"}, message: c[1]}.test(t, d)
+	}
+
+	d = database.New(t)
+	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER id SET CACHE 50")
+	require.Empty(t, checkAll(t, newChecker(d, d.Open(t))).Findings, "claims in rows go by time")
+}
+
+// positionQuery is the statement with which relays read the position of a sequence.
+func positionQuery(d database.Database, sequence string) string {
+	position, _ := rows.Config{Table: d.Table, Mapping: d.Mapping}.SequenceQueries(sqlstore.Layout{Sequence: sqlstore.Sequence{Name: sequence}})
+	return position
+}
+
+// A view plays the sequence, so that the wrong read comes on demand. The race itself is in
+// TestSequencePositionNeverFallsBesideWriters.
+func TestSequencePositionIgnoresOneReadThatIsTooHigh(t *testing.T) {
+	t.Parallel()
+	d := database.New(t)
+	database.Exec(t, d.Owner, `CREATE SEQUENCE reads;
+		CREATE VIEW misread AS SELECT CASE WHEN nextval('reads') % 3 = 1 THEN 132 ELSE 100 END::int8 AS last_value, true AS is_called`)
+	for range 3 {
+		require.EqualValues(t, 100, database.Query[int64](t, d.Owner, positionQuery(d, "misread")))
+	}
 }

@@ -123,7 +123,7 @@ func fitsTemplate(template, topic string) bool {
 }
 
 // checkDatabase tries both logins, and returns the role of the relays.
-func (s *scratch) checkDatabase(ctx context.Context) (role string, _ error) {
+func (s *scratch) checkDatabase(ctx context.Context, ignorePublications bool) (role string, _ error) {
 	db, err := postgres.Open(databaseConfig(s.settings)) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return "", err
@@ -146,8 +146,33 @@ func (s *scratch) checkDatabase(ctx context.Context) (role string, _ error) {
 	case !mayCreate:
 		return "", fmt.Errorf("role %s lacks CREATE on database %s, which a new schema needs: grant it, or give another login in --owner-uri-file",
 			sqlstore.Quoted(owner.Role), sqlstore.Quoted(owner.Database))
+	case ignorePublications:
+		return relays.Role, nil
 	}
-	return relays.Role, nil
+	return relays.Role, s.checkPublications(ctx, db)
+}
+
+// checkPublications refuses a database whose new tables are replicated. A subscriber stops at the
+// first row of a table that it lacks, and dropping the table does not take its rows out of the WAL.
+func (s *scratch) checkPublications(ctx context.Context, relays *postgres.DB) error {
+	const wayOut = "run the test in another database of the same server, or add --ignore-publications if there is no subscriber, as with Debezium"
+	type publication struct{ Name string }
+	found, err := postgres.QueryRows[publication](ctx, s.owner, s.render("selftest_publications"))
+	if err != nil { // A hardened database may let only one of the roles read the catalog.
+		found, err = postgres.QueryRows[publication](ctx, relays, s.render("selftest_publications"))
+	}
+	if err != nil {
+		return fmt.Errorf("cannot tell whether a publication would send the scratch tables to a subscriber, which stops it: %w; %s", err, wayOut)
+	}
+	var names []string
+	for _, p := range found {
+		names = append(names, "publication "+sqlstore.Quoted(p.Name))
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the scratch tables would be in %s (FOR ALL TABLES), and a subscriber that lacks them would stop replicating for good: %s",
+		strings.Join(names, " and "), wayOut)
 }
 
 // create makes everything in one transaction. The role gets the usual grants of relays.

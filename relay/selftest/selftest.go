@@ -31,7 +31,9 @@ type Options struct {
 	Topic string
 	// OwnerURIFile has the login that makes the schema. Without it, the fleet's login does.
 	OwnerURIFile string
-	Kills        int
+	// IgnorePublications runs the test although logical replication publishes all tables.
+	IgnorePublications bool
+	Kills              int
 	// Command starts a process that calls RunRelay with its standard input and output.
 	Command []string
 	Log     *slog.Logger
@@ -59,7 +61,7 @@ func Run(ctx context.Context, fleet settings.Settings, options Options) (_ *Resu
 		return nil, err
 	}
 	defer s.owner.Close()
-	role, err := s.checkDatabase(ctx)
+	role, err := s.checkDatabase(ctx, options.IgnorePublications)
 	if err := errors.Join(err, checkTopic(ctx, s.settings)); err != nil {
 		return nil, fmt.Errorf("nothing was made:\n%w", err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
@@ -43,6 +44,8 @@ func Lock(ctx context.Context, conn *pgx.Conn) error {
 type Plan struct {
 	// Notes are told to the user before the first statement runs.
 	Notes, Statements []string
+	// Publications include tables or columns that the statements add.
+	Publications []report.Publication
 	// WakeTrigger is the last of Statements, if it creates the trigger. The table serves without it.
 	WakeTrigger string
 }
@@ -51,6 +54,11 @@ type Plan struct {
 func (p Plan) Apply(ctx context.Context, db *postgres.DB, conn *pgx.Conn, changes Changes) error {
 	for _, sentence := range p.Notes {
 		changes.note(sentence)
+	}
+	for _, publication := range p.Publications {
+		if changes.Warn != nil {
+			changes.Warn(publication)
+		}
 	}
 	for _, statement := range p.Statements {
 		changes.Show(statement)

@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -35,6 +36,8 @@ type Changes struct {
 	// Note, if set, is told before any change what the user should know: which rows relays will
 	// publish, or that an option has no effect. It is also told why the wake-up trigger is left out.
 	Note func(sentence string)
+	// Warn, if set, is told before any change of each publication whose subscribers need that change.
+	Warn func(report.Publication)
 	// Payload is the type of the payload in a table that is created: json, jsonb, text or bytea.
 	// Unset: the preset's.
 	Payload string

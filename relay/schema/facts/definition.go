@@ -104,7 +104,7 @@ func ReadDefinition(ctx context.Context, db *Session, f Facts) (_ Facts, err err
 		return f, err
 	}
 	f.WithoutReplicaIdentity, err = WithoutReplicaIdentity(ctx, db, f.Relation.OID)
-	if err != nil {
+	if UnlessDenied(err) != nil { // The trials also find a missing replica identity.
 		return f, err
 	}
 	f.UpdateRules, err = db.QueryNames(ctx, f.Render("check_update_rules", nil), f.TableOID())

@@ -61,8 +61,10 @@ type Facts struct {
 	// Related is read by ReadRelated.
 	Related Related
 
-	// Numbers are read by ReadNumbers.
-	Numbers []Number
+	// Numbers and OrderSequence are read by ReadNumbers. OrderSequence fills the column that orders
+	// rows. Unlike Layout.Sequence, it is also read without ordering by key.
+	Numbers       []Number
+	OrderSequence sqlstore.Sequence
 
 	// MissingIndexes are read by CompareIndexes: those that relays need, and that have no valid
 	// equivalent.

@@ -33,6 +33,9 @@ func ReadNumbers(ctx context.Context, db *Session, f Facts) (Facts, error) {
 		if err != nil {
 			return f, err
 		}
+		if column == f.Mapping.Order() {
+			f.OrderSequence = sequence
+		}
 		if sequence.OID != 0 && !sequence.Computed {
 			numbers = append(numbers, Number{Column: column, Sequence: sequence, Min: max(sequence.Min, -limit-1), Max: min(sequence.Max, limit)})
 		}

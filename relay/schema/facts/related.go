@@ -20,6 +20,8 @@ type Related struct {
 	// ForeignKeys reference the table, and DeleteObstacles are the triggers and rules that can prevent
 	// a DELETE. Both are read only if published rows are deleted.
 	ForeignKeys, DeleteObstacles []string
+	// Cascades are the table's own foreign keys that can delete or change an event.
+	Cascades []Cascade
 	// UpdateTriggers are the row triggers of the UPDATEs for an event without failures.
 	UpdateTriggers []string
 	// Subscriptions fill the table by logical replication.
@@ -28,6 +30,15 @@ type Related struct {
 	AuditRestrictions []Restriction
 	// SecondJournal is a journal that relays do not use, or the zero value.
 	SecondJournal OwnTable
+}
+
+// Cascade is a row of check_cascades.sql.
+type Cascade struct {
+	// DefinedOn is the quoted name of the table, a parent or a partition.
+	DefinedOn, Name string
+	Deletes         bool
+	// Changes are the columns of the event that the key's actions change.
+	Changes []string
 }
 
 // CreateGrant is a row of check_search_path.sql: a role that may create objects in a schema on the
@@ -63,7 +74,8 @@ func ReadRelated(ctx context.Context, db *Session, f Facts) (_ Facts, err error)
 	defaultGrants := postgres.NewRead(f.Render("check_default_grants", nil), pgx.StrictNamedArgs{
 		"table_oid": f.Relation.OID, "own_tables": []uint32{f.Crashes().OID, f.Audit().OID, f.Journal().OID, f.Destinations.OID}, "web_roles": WebRoles,
 	})
-	reads := append(readsByOID(f, "check_search_path", "check_foreign_keys", "check_kept_rows"), defaultGrants, triggersRead(f, OnUpdate))
+	reads := readsByOID(f, "check_search_path", "check_foreign_keys", "check_kept_rows")
+	reads = append(reads, defaultGrants, triggersRead(f, OnUpdate), cascadesRead(f))
 	// The query of subscriptions comes last, because a hardened database refuses it.
 	if err := db.readAhead(ctx, append(reads, readsByOID(f, "check_subscriptions")...)...); err != nil {
 		return f, err
@@ -97,6 +109,11 @@ func relatedToTable(ctx context.Context, db *Session, f Facts) (r Related, err e
 	if err != nil {
 		return r, err
 	}
+	cascades := cascadesRead(f)
+	r.Cascades, err = QueryRows[Cascade](ctx, db, cascades.SQL, cascades.Args...)
+	if UnlessDenied(err) != nil {
+		return r, err
+	}
 	r.Subscriptions, err = db.QueryNames(ctx, f.Render("check_subscriptions", nil), f.TableOID())
 	if UnlessDenied(err) != nil {
 		return r, err
@@ -112,6 +129,19 @@ func relatedToTable(ctx context.Context, db *Session, f Facts) (r Related, err e
 // ForeignKeys names the foreign keys that reference the table.
 func ForeignKeys(ctx context.Context, db *Session, f Facts) ([]string, error) {
 	return db.QueryNames(ctx, f.Render("check_foreign_keys", nil), f.TableOID())
+}
+
+// cascadesRead asks about the columns that make the record, or that select or identify its row.
+func cascadesRead(f Facts) postgres.Read {
+	var columns []string
+	written := outbox.WrittenColumns(f.Mapping)
+	for _, mapped := range f.Mapping.MappedColumns() {
+		if mapped.Role != "priority" && !slices.Contains(written, mapped.Column) {
+			columns = append(columns, mapped.Column)
+		}
+	}
+	return postgres.NewRead(f.Render("check_cascades", nil),
+		pgx.StrictNamedArgs{"table_oid": f.Relation.OID, "columns": columns, "with_children": f.Mapping.PartitionKey != ""})
 }
 
 // OnDelete and OnUpdate are the bits of commands in pg_trigger.tgtype.

@@ -66,3 +66,11 @@ func (f Finding) NewSequence() string { return f.newSequence }
 var quoted, literal = sqlstore.Quoted, postgres.Literal
 
 func list(names []string) string { return strings.Join(names, ", ") }
+
+func quotedList(names []string) string {
+	var all []string
+	for _, name := range names {
+		all = append(all, quoted(name))
+	}
+	return list(all)
+}

@@ -265,6 +265,22 @@ func UnverifiedSequence(f facts.Facts) []Finding {
 	return []Finding{found}
 }
 
+// CachedSequence warns of a sequence that hands out numbers in blocks. Claims by shard pass the
+// numbers that a session has in store, and only their periodic search finds such a row. With
+// ordering by key, RisingNumber blocks instead. Unordered claims in rows go by time.
+func CachedSequence(f facts.Facts) []Finding {
+	sequence := f.OrderSequence
+	if !f.Mapping.ByShard() || f.Use.Order.ByKey || sequence.Cache <= 1 {
+		return nil
+	}
+	return []Finding{{
+		Code: problem.SequenceCached, Severity: Warning, Details: []string{"sequence"},
+		Message: fmt.Sprintf("sequence %s has CACHE %d, so sessions insert numbers that relays have already passed, and those events wait for seconds",
+			sequence.Name, sequence.Cache),
+		Advice: "give it CACHE 1", Statements: []string{"ALTER SEQUENCE " + sequence.Name + " CACHE 1;"},
+	}}
+}
+
 // ReusedSequence finds a sequence that is behind and breaks no order. It needs a table without a
 // blocking finding.
 func ReusedSequence(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
@@ -331,5 +347,9 @@ func isMostlyUsed(ctx context.Context, db *facts.Session, f facts.Facts, n facts
 	default:
 		return false, nil
 	}
-	return db.Search(ctx, f.Render("check_sequence_used", search))
+	query := f.Render("check_sequence_used", search)
+	if isUsed, err := db.Search(ctx, query); !isUsed {
+		return false, err
+	}
+	return db.Search(ctx, query) // One read of last_value can be 32 ahead; see sequencePosition in shared_table.sql.
 }

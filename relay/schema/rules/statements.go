@@ -88,7 +88,7 @@ func explainRefusal(ctx context.Context, db *facts.Session, f facts.Facts, r fac
 func explainPublications(ctx context.Context, db *facts.Session, f facts.Facts, table uint32, found Finding) (Finding, error) {
 	publications, err := db.QueryNames(ctx, f.Render("check_publications", nil), pgx.StrictNamedArgs{"table_oid": table})
 	if err != nil {
-		return found, err
+		return found, facts.UnlessDenied(err)
 	}
 	lacking, err := facts.WithoutReplicaIdentity(ctx, db, table)
 	found.Code, found.Statements = problem.ReplicaIdentityMissing, setReplicaIdentities(lacking)

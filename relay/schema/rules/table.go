@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -202,6 +203,28 @@ func Subscriptions(f facts.Facts) []Finding {
 		Message: "logical replication fills the table, by subscription " + list(f.Related.Subscriptions) +
 			": if relays also serve the publisher's table, events are published twice, and the count of events in doubt misses that",
 		Advice: "run relays on one side only. For an upgrade, stop the publisher's relays, let the subscription catch up, and drop it before relays start here",
+	}}
+}
+
+// Cascades warns of foreign keys that delete or change events. It does not advise RESTRICT, which
+// would fail the application's statement while an event waits.
+func Cascades(f facts.Facts) []Finding {
+	var effects, statements []string
+	for _, key := range f.Related.Cascades {
+		effect := "deletes rows by ON DELETE CASCADE"
+		if !key.Deletes {
+			effect = "changes " + quotedList(key.Changes)
+		}
+		effects = append(effects, quoted(key.Name)+" of "+key.DefinedOn+" "+effect)
+		statements = append(statements, "ALTER TABLE "+key.DefinedOn+" DROP CONSTRAINT "+quoted(key.Name)+";")
+	}
+	if len(effects) == 0 {
+		return nil
+	}
+	return []Finding{{
+		Code: problem.ForeignKeyCascades, Severity: Warning, Statements: statements,
+		Message: "a foreign key loses or alters the unpublished events of a row that is deleted or updated: " + strings.Join(effects, "; "),
+		Advice:  "drop the constraint, also from an ORM's model, and keep its columns: an event must outlive the row that it is about",
 	}}
 }
 
