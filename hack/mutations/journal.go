@@ -28,7 +28,7 @@ var journalMutations = []mutation{
 	},
 	{
 		"a journal's sequence numbers that are kept after a refusal",
-		overlay.Change{File: publish + "/journal.go", Old: `other != nil && other != c`, New: `other != nil && false`},
+		overlay.Change{File: publish + "/sequence.go", Old: `other != nil && other != q.chunks[0]`, New: `other != nil && false`},
 		test{publish, "TestRefusedNumbersGoToNoOtherEvent"},
 	},
 	{
@@ -40,13 +40,23 @@ var journalMutations = []mutation{
 		test{publish, "TestRepeatOutOfOrderIsInDoubtAndPublishedAgain"},
 	},
 	{
+		"a journal entry that is closed on LEADER_NOT_AVAILABLE",
+		overlay.Change{File: publish + "/request.go", Old: `mayBeForwarded && d.journal != nil`, New: `mayBeForwarded && false`},
+		test{publish, "TestEveryErrorOfAProduceResponse/LEADER_NOT_AVAILABLE"},
+	},
+	{
+		"a journal's open entry whose producer id serves further batches",
+		overlay.Change{File: publish + "/journal.go", Old: `len(p.Parts) > 0`, New: `false`},
+		test{publish, "TestOutageCostsNoLoginsAndProducerIDs"},
+	},
+	{
 		"a journal entry with two batches for one partition",
 		overlay.Change{File: publish + "/plan.go", Old: `d.queues[:inherited]`, New: `d.queues[inherited:inherited]`},
 		test{publish, "TestEntryHasOneBatchPerPartition"},
 	},
 	{
 		"a journal entry that is replaced without the fence",
-		overlay.Change{File: publish + "/journal.go", Old: `return s.nextEpoch(ctx)`, New: `return s.initProducerID(ctx)`},
+		overlay.Change{File: publish + "/sequence.go", Old: `return s.nextEpoch(ctx)`, New: `return s.initProducerID(ctx)`},
 		test{publish, "TestReplacementFencesALateRequest"},
 	},
 	{

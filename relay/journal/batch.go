@@ -375,15 +375,15 @@ func (b *Batch) OpenEvents() (events []int) {
 }
 
 // Finish ends the batch, after the last attempt to close its entry. If the entry may still have
-// parts, another relay may repeat them. The term then ends, and the shards get no claim until the
-// entry has been repeated.
+// parts, another relay may repeat them, and the shards get no claim until the entry has been
+// repeated. The term then ends, except after a repeat, whose producer id serves no other batch.
 func (b *Batch) Finish() {
 	staysOpen := !b.IsClosed() || len(b.OpenEvents()) > 0
 	if !staysOpen && !b.IsRepeat() {
 		return
 	}
 	j := b.journal
-	if staysOpen {
+	if !b.IsRepeat() {
 		j.endTerm()
 	}
 	j.mu.Lock()

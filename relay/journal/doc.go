@@ -75,8 +75,8 @@
 //  1. A sequence number of a producer id and epoch is given to one event only. If numbers were
 //     written to the journal and not acknowledged, the publisher starts a new epoch instead of
 //     reusing them. It retires the producer id when the term ends, which is when the session ends
-//     or an entry stays open. An id is valid only in the cluster that issued it, which is
-//     recognised by its cluster id and a topic id.
+//     or the entry of new events stays open. An id is valid only in the cluster that issued it,
+//     which is recognised by its cluster id and a topic id.
 //  2. No request is sent before its parts are in a committed, durable entry. So a relay that wakes
 //     up from a freeze can only send what its successor has sent too.
 //  3. Only a success makes a row published. DUPLICATE_SEQUENCE_NUMBER counts as one: some brokers
@@ -85,6 +85,7 @@
 //     its events in doubt. Any failure after the relay has begun to write a request to the
 //     connection is an unknown outcome. An unacknowledged part leaves the entry without doubt only
 //     if the broker has answered each of its sends by saying that it was not appended.
+//     LEADER_NOT_AVAILABLE does not say that, because AutoMQ gives it after an append too.
 //  4. An entry has at most one part per partition, and a producer id is in at most one entry,
 //     because a broker may remember only the last batch of a producer in each partition.
 //  5. A part is repeated whole, with the same row versions, to the same cluster id and topic id, or

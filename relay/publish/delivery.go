@@ -40,9 +40,8 @@ type delivery struct {
 	recovered time.Time
 	// problem is the first failure that retries did not resolve.
 	problem *problem.Problem
-	// discardSession is set if the session must not serve another batch: a connection has failed, or
-	// the broker may have appended records under sequence numbers that the session still counts as
-	// free.
+	// discardSession is set if the session must not serve another batch: the cluster has failed or was
+	// replaced, or a request that was given up may still arrive.
 	discardSession bool
 }
 
@@ -105,6 +104,7 @@ func (d *delivery) run(ctx context.Context, s *session) {
 		}
 	}
 	d.resolveTopicFailures()
+	s.giveUpUnacknowledged()
 }
 
 func (d *delivery) dropEmpty() {
@@ -132,7 +132,7 @@ func (d *delivery) round(ctx context.Context, s *session) []failure {
 		isTooLarge = isTooLarge || r.isTooLarge
 	}
 	for _, result := range results {
-		result.noteIfTurnedAway()
+		d.noteIfTurnedAway(result)
 		if err := d.applyResult(s, result); err != nil {
 			failed = append(failed, failure{result.queue, result.queue.causeOf(err)})
 		}
@@ -259,7 +259,8 @@ func (d *delivery) drain(q *queue) (unknown *chunk, unsent []int) {
 		if i == 0 && c.mayBeAppended {
 			d.setOutcome(c.events, event.Outcome{Kind: event.Unknown})
 			unknown = c
-			d.discardSession = true
+			// A higher epoch would not do, because Redpanda 24.3 appends a late request of a lower one.
+			d.discardSession = d.discardSession || c.mayArriveLate
 		} else {
 			unsent = append(unsent, c.events...)
 		}

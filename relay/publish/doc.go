@@ -26,9 +26,10 @@
 // shows that, whatever its type. A chunk that may have been appended is retried with the same
 // producer id and sequence number, which the broker deduplicates.
 //
-// Those sequence numbers must never be used for other records, which the broker would drop as
-// duplicates. So if an outcome stays Unknown, the session is discarded. The events may be published
-// again, with the same event id.
+// The sequence numbers of a chunk are never used for other records, which the broker would drop as
+// duplicates. So if a chunk is given up, split or changed, the session raises its epoch, whatever
+// the broker has answered (sequence.go). If a chunk without a response is given up, the session is
+// discarded. The events may be published again, with the same event id.
 //
 // At the deadline all connections are reset and Publish returns.
 //
@@ -44,11 +45,11 @@
 // If a batch has a journal, the producer commits the sequence numbers of each round to the batch's
 // journal entry before it sends the round (journal.go). Each chunk becomes one part of the entry.
 // If the relay dies, another relay repeats the entry: it sends the same parts with the same
-// numbers, and the broker drops those that it already has. So these numbers are never given to
-// other records. A part is repeated only if the settings still name its topic for each of its
-// events. The entry may come from a copy of the database while the original is still in use, so
-// repeats choose their new epochs from a set that the session which got the producer id never uses.
-// A part needs no repeat if a former leader has refused it without appending it (former_leader.go).
+// numbers, and the broker drops those that it already has. A part is repeated only if the settings
+// still name its topic for each of its events. The entry may come from a copy of the database while
+// the original is still in use, so repeats choose their new epochs from a set that the session
+// which got the producer id never uses. A part needs no repeat if a former leader has refused it
+// without appending it (former_leader.go).
 //
 // # Event failures and broker failures
 //

@@ -20,3 +20,13 @@ func (p *Producer) RecordBufferSize() (used, headerBytes int) {
 	b := p.session.records
 	return len(b.records) + len(b.headers.headers) + len(b.headers.values), cap(b.headers.values)
 }
+
+// ForgetFailures ends the pause in which a failing topic or partition gets no request.
+func (p *Producer) ForgetFailures() {
+	h := &p.config.Cluster.topics
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, t := range h.byName {
+		clear(t.failures)
+	}
+}

@@ -16,8 +16,8 @@ import (
 // noteIfTurnedAway records whether every send of the chunk that may have been appended was turned
 // away. It must run before applyResult, which sets mayBeAppended. A chunk that is repeated from a
 // journal entry never counts as turned away, because the outcome of its first send is unknown.
-func (r chunkResult) noteIfTurnedAway() {
-	if r.err != nil && wire.Classify(r.err).Class == wire.ClassMaybeAppended {
+func (d *delivery) noteIfTurnedAway(r chunkResult) {
+	if d.isOutcomeUnknown(r) {
 		c := r.queue.chunks[0]
 		hasEarlierUnknown := c.mayBeAppended && !c.isTurnedAway
 		c.isTurnedAway = !hasEarlierUnknown && wire.IsTurnedAway(r.block)
@@ -34,7 +34,6 @@ func (d *delivery) releaseIfTurnedAway(ctx context.Context, s *session, f failur
 	}
 	if c := f.queue.chunks[0]; c.isTurnedAway && s.client.IsApacheKafka(ctx) {
 		c.mayBeAppended = false
-		d.discardSession = true // No other record may get these sequence numbers.
 		d.setOutcome(c.events, event.Outcome{Kind: event.Unsent})
 	}
 }

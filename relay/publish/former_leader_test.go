@@ -36,6 +36,7 @@ func TestOnlyAPartThatKafkaHasTurnedAwayLeavesItsEntry(t *testing.T) {
 	}
 	turnedAway, appended := answer{kerr.NotLeaderForPartition, -1}, answer{kerr.NotLeaderForPartition, 0}
 	timedOut, refused := answer{kerr.RequestTimedOut, -1}, answer{kerr.NotEnoughReplicas, -1}
+	forwarded := answer{kerr.LeaderNotAvailable, -1}
 	for name, tc := range map[string]struct {
 		answers    []answer // The last one is given from then on.
 		isRepeat   bool
@@ -46,6 +47,7 @@ func TestOnlyAPartThatKafkaHasTurnedAwayLeavesItsEntry(t *testing.T) {
 		"appended":                {answers: []answer{appended, refused}, keepsEntry: true},
 		"timeout before":          {answers: []answer{timedOut, turnedAway, refused}, keepsEntry: true},
 		"timeout afterwards":      {answers: []answer{turnedAway, timedOut, refused}, keepsEntry: true},
+		"forwarded afterwards":    {answers: []answer{turnedAway, forwarded, refused}, keepsEntry: true},
 		"partition is not out":    {answers: []answer{turnedAway}, keepsEntry: true},
 		"repeat of another relay": {answers: []answer{timedOut, turnedAway, refused}, isRepeat: true, keepsEntry: true},
 	} {

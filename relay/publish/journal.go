@@ -93,7 +93,6 @@ func (d *delivery) writeJournal(ctx context.Context, s *session, requests []*req
 	for _, r := range requests {
 		for _, c := range r.chunks {
 			if !c.mayBeAppended {
-				s.unacknowledged[c.target] = c
 				numbered = append(numbered, c)
 			}
 		}
@@ -144,10 +143,12 @@ func (d *delivery) endJournal(s *session) {
 	mayBeCause := slices.ContainsFunc(d.unknownChunks(), func(c *chunk) bool { return !c.lacksReplicas })
 	p.IsUnanswered = mayBeCause && (d.problem == nil || wire.Classify(d.problem.Err).Class == wire.ClassMaybeAppended && !wire.LacksReplicas(d.problem))
 	d.journal.End(p)
+	if len(p.Parts) > 0 { // The entry stays open, and an id is in one entry only (invariant 4).
+		s.retireProducer()
+	}
 	if d.journal.Repeat() == nil {
 		return
 	}
-	s.retireProducer()
 	for i, o := range d.outcomes {
 		if o.Kind == event.RetriableError || o.Kind == event.PermanentError {
 			d.outcomes[i] = event.Outcome{Kind: event.Unsent}
@@ -174,10 +175,8 @@ func (d *delivery) doubt(c *chunk, cause string) {
 	d.setOutcome(c.events, event.Outcome{Kind: event.Unsent})
 }
 
-// With a journal, another relay may send a chunk that this one has numbered, at any later time. So
-// no sequence number is ever given out twice, not even after the broker has refused the chunk
-// (invariants 1 and 8 of package journal). The session starts a new epoch instead, whose sequence
-// numbers begin at 0.
+// With a journal, other relays may raise the epoch of a session's producer id too. The rest of this
+// file keeps them from choosing the same one (invariants 1 and 8).
 
 const (
 	// epochTick is the unit of epochs: a new epoch is at least the age of its producer id, counted in
@@ -195,13 +194,6 @@ const (
 	maxProducerAge = 3 * time.Minute
 )
 
-// beginEpoch treats the producer's epoch as unused: its sequence numbers start at 0.
-func (s *session) beginEpoch(p event.Producer, since time.Time) {
-	s.producer, s.producerSince = p, since
-	s.isEpochSpent = false
-	s.nextSequence, s.unacknowledged = map[wire.TopicPartition]int32{}, map[wire.TopicPartition]*chunk{}
-}
-
 // retireProducer keeps the producer id from numbering any further chunk. It marks the epoch as
 // spent and the id as too old for another epoch, so that nextEpoch requests a new id. The entry
 // stores that age, so a relay that repeats it does the same.
@@ -210,49 +202,40 @@ func (s *session) retireProducer() {
 	s.isEpochSpent = true
 }
 
-// prepareProducer chooses the producer id for a batch with a journal. A repeat takes the id of its
-// entry. Any other batch keeps the session's id, unless that id is older than maxProducerAge, or
-// has served another term of the journal, whose entry another relay may continue.
-func (s *session) prepareProducer(ctx context.Context, j event.Journal) error {
+// forJournal returns the session that sends a batch with this journal, which may be nil. A batch of
+// new events keeps the session's producer id, unless that id is older than maxProducerAge, or has
+// served another term of the journal, whose entry another relay may continue.
+func (s *session) forJournal(ctx context.Context, j event.Journal) (*session, error) {
 	if j == nil {
-		return nil
+		return s, nil
 	}
 	if entry := j.Repeat(); entry != nil {
-		s.beginEpoch(entry.Producer, entry.ProducerSince)
-		// The entry's parts keep their numbers. Any other chunk needs a new epoch, because the relay
-		// that wrote the entry may have given out any number of this one.
-		s.isEpochSpent = true
-		s.usesRepeatEpochs = true
-		s.cluster = clusterOf(entry)
-		return nil
+		return s.forRepeat(entry), nil
 	}
-	isUnused := s.term == 0 && !s.producerSince.IsZero()
-	if term := j.Term(); term != s.term && !isUnused || time.Since(s.producerSince) > maxProducerAge {
+	hasServedOtherTerm := s.term != 0 && s.term != j.Term()
+	if hasServedOtherTerm || time.Since(s.producerSince) > maxProducerAge {
 		if err := s.initProducerID(ctx); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	s.term = j.Term()
-	return nil
+	return s, nil
 }
 
-// ensureUnusedSequences starts a new epoch if a chunk of the next round would otherwise get
-// sequence numbers that another chunk has had, or may have had.
-func (d *delivery) ensureUnusedSequences(ctx context.Context, s *session) error {
-	for _, q := range d.queues {
-		if len(q.chunks) == 0 {
-			continue
-		}
-		if c, other := q.chunks[0], s.unacknowledged[q.target]; !c.mayBeAppended && (s.isEpochSpent || other != nil && other != c) {
-			return s.nextEpoch(ctx)
-		}
-	}
-	return nil
+// forRepeat returns a session for one repeat, with the same connections and the producer id of the
+// entry. s keeps its own id, so the repeats during an outage need no new ones.
+func (s *session) forRepeat(entry *event.Entry) *session {
+	repeat := newSession(s.config, s.client)
+	repeat.beginEpoch(entry.Producer, entry.ProducerSince)
+	// The entry's parts keep their numbers. Any other chunk needs a new epoch, because the relay that
+	// wrote the entry may have given out any number of this one.
+	repeat.isEpochSpent = true
+	repeat.usesRepeatEpochs = true
+	repeat.cluster = clusterOf(entry)
+	return repeat
 }
 
-// nextEpoch raises the epoch of the producer id, or requests a new id if its epochs have run out.
-// Raising it needs no request: a broker accepts a higher epoch that starts at sequence 0, and
-// refuses lower ones from then on.
+// nextEpoch is raiseEpoch for a producer id that may be in a journal entry.
 func (s *session) nextEpoch(ctx context.Context) error {
 	next := max(int64(s.producer.Epoch)+1, int64(time.Since(s.producerSince)/epochTick))
 	for isForRepeats(next) != s.usesRepeatEpochs {

@@ -34,6 +34,7 @@ func TestRealKafka(t *testing.T) {
 		{"record named by the broker", realNamedRecord},
 		{"added partitions", realAddedPartitions},
 		{"retries keep their partitions", realRetriesKeepPartitions},
+		{"append without a leader", realAppendWithoutALeader},
 		{"frozen broker", realFrozenBroker},
 	}
 	slow := []part{

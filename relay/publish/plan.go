@@ -200,7 +200,10 @@ type chunk struct {
 	// mayBeAppended is set by an attempt with an unknown outcome. Retries then keep the producer id
 	// and sequence number, so that the broker can deduplicate them.
 	mayBeAppended bool
-	// isTurnedAway is set if a former leader answered each of those attempts without naming an offset.
+	// mayArriveLate is set if one of those attempts got no response, so that it may still be on its
+	// way.
+	mayArriveLate bool
+	// isTurnedAway is set if a former leader answered each such attempt without naming an offset.
 	// Apache Kafka has then appended nothing; see former_leader.go.
 	isTurnedAway bool
 	// lacksReplicas is set if the chunk was given up because its partition lacks a leader or replicas.

@@ -25,6 +25,8 @@ const (
 	alreadyAppended errorMeaning = iota
 	perhapsAppended
 	unavailable
+	// forwardingFailed is unavailable, but follows an append.
+	forwardingFailed
 	// producerRefused lasts as long as the producer id is used.
 	producerRefused
 	misconfigured
@@ -43,11 +45,12 @@ var produceErrors = map[errorMeaning][]*kerr.Error{
 		kerr.NotEnoughReplicasAfterAppend, kerr.KafkaStorageError, codeOfALaterKafka,
 	},
 	unavailable: {
-		kerr.CorruptMessage, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID, kerr.LeaderNotAvailable,
+		kerr.CorruptMessage, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID,
 		kerr.BrokerNotAvailable, kerr.ReplicaNotAvailable, kerr.CoordinatorLoadInProgress, kerr.CoordinatorNotAvailable,
 		kerr.NotCoordinator, kerr.NotEnoughReplicas, kerr.NotController, kerr.PolicyViolation,
 		kerr.ConcurrentTransactions, kerr.FencedLeaderEpoch, kerr.UnknownLeaderEpoch, kerr.ThrottlingQuotaExceeded,
 	},
+	forwardingFailed: {kerr.LeaderNotAvailable},
 	producerRefused: {
 		kerr.OutOfOrderSequenceNumber, kerr.InvalidProducerEpoch, kerr.InvalidTxnState, kerr.InvalidProducerIDMapping,
 		kerr.UnknownProducerID, kerr.ProducerFenced, kerr.TransactionAbortable,
@@ -65,7 +68,7 @@ var produceErrors = map[errorMeaning][]*kerr.Error{
 // sampleOfErrors keeps the quick run short. The full run has all codes.
 var sampleOfErrors = []*kerr.Error{
 	kerr.DuplicateSequenceNumber, kerr.NotEnoughReplicasAfterAppend, codeOfALaterKafka, kerr.NotEnoughReplicas,
-	kerr.InvalidProducerIDMapping, kerr.InvalidTimestamp, kerr.InvalidRecord,
+	kerr.InvalidProducerIDMapping, kerr.InvalidTimestamp, kerr.InvalidRecord, kerr.LeaderNotAvailable,
 }
 
 // errorEffect is what becomes of one event. copies counts its records in the topic.
@@ -81,19 +84,21 @@ var (
 	staysUnknown  = errorEffect{outcome: event.Unknown, copies: 1}
 	countedTwice  = errorEffect{outcome: event.Published, copies: 2, isInDoubt: true}
 	staysUnsent   = errorEffect{outcome: event.Unsent}
+	isSentAgain   = errorEffect{outcome: event.Unsent, copies: 1}
 	failsAtOnce   = errorEffect{outcome: event.PermanentError}
 	usesAnAttempt = errorEffect{outcome: event.RetriableError}
 )
 
 // A repeat follows a send that the broker has appended and answered with a timeout.
-var errorEffects = map[errorMeaning]struct{ firstSend, withoutRetry, repeat, repeatWithJournal errorEffect }{
-	alreadyAppended: {publishedOnce, publishedOnce, publishedOnce, publishedOnce},
-	perhapsAppended: {publishedOnce, staysUnknown, publishedOnce, publishedOnce},
-	unavailable:     {publishedOnce, staysUnsent, publishedOnce, publishedOnce},
-	producerRefused: {publishedOnce, staysUnsent, countedTwice, countedTwice},
-	misconfigured:   {staysUnsent, staysUnsent, staysUnknown, staysUnknown},
-	badRecord:       {failsAtOnce, failsAtOnce, staysUnknown, countedTwice},
-	badRecordForNow: {usesAnAttempt, usesAnAttempt, staysUnknown, countedTwice},
+var errorEffects = map[errorMeaning]struct{ firstSend, withoutRetry, withoutRetryWithJournal, repeat, repeatWithJournal errorEffect }{
+	alreadyAppended:  {publishedOnce, publishedOnce, publishedOnce, publishedOnce, publishedOnce},
+	perhapsAppended:  {publishedOnce, staysUnknown, staysUnknown, publishedOnce, publishedOnce},
+	unavailable:      {publishedOnce, staysUnsent, staysUnsent, publishedOnce, publishedOnce},
+	forwardingFailed: {publishedOnce, isSentAgain, staysUnknown, publishedOnce, publishedOnce},
+	producerRefused:  {publishedOnce, staysUnsent, staysUnsent, countedTwice, countedTwice},
+	misconfigured:    {staysUnsent, staysUnsent, staysUnsent, staysUnknown, staysUnknown},
+	badRecord:        {failsAtOnce, failsAtOnce, failsAtOnce, staysUnknown, countedTwice},
+	badRecordForNow:  {usesAnAttempt, usesAnAttempt, usesAnAttempt, staysUnknown, countedTwice},
 }
 
 func TestEveryErrorOfAProduceResponse(t *testing.T) {
@@ -119,7 +124,7 @@ func testProduceError(t *testing.T, answer brokerAnswer) {
 		withoutJournal, withOne errorEffect
 	}{
 		"first send":    {[]brokerAnswer{answer}, timeout, want.firstSend, want.firstSend},
-		"without retry": {[]brokerAnswer{answer}, noRetry, want.withoutRetry, want.withoutRetry},
+		"without retry": {[]brokerAnswer{answer}, noRetry, want.withoutRetry, want.withoutRetryWithJournal},
 		"repeat":        {[]brokerAnswer{timedOut, answer}, timeout, want.repeat, want.repeatWithJournal},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -196,7 +201,7 @@ func (b *answeringBroker) respond(request testnet.KafkaRequest, forward func() (
 		answer, b.answers = b.answers[0], b.answers[1:]
 	}
 	switch answer.meaning {
-	case alreadyAppended, perhapsAppended:
+	case alreadyAppended, perhapsAppended, forwardingFailed:
 		if _, err := forward(); err != nil {
 			return nil, err
 		}

@@ -107,7 +107,7 @@ func (p *Producer) deliver(ctx context.Context, owner *Producer, d *delivery, de
 		s, err = s.lendTo(ctx, owner)
 	}
 	if err == nil {
-		err = s.prepareProducer(ctx, d.journal)
+		s, err = s.forJournal(ctx, d.journal)
 	}
 	if err != nil {
 		d.recordProblem("connect", err)

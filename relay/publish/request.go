@@ -3,7 +3,6 @@ package publish
 import (
 	"context"
 	"errors"
-	"math"
 	"slices"
 	"time"
 
@@ -88,20 +87,11 @@ func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []fail
 	return requests, failed
 }
 
-func (d *delivery) sequenceWouldOverflow(s *session) bool {
-	for _, q := range d.queues {
-		if int64(s.nextSequence[q.target])+int64(len(q.chunks[0].events)) > math.MaxInt32 {
-			return true
-		}
-	}
-	return false
-}
-
 // add appends the queue's first chunk with the partition's next sequence number.
 func (r *request) add(s *session, q *queue) {
 	c := q.chunks[0]
 	if !c.mayBeAppended {
-		c.number(q.target, s.cluster, s.producer, s.nextSequence[q.target])
+		s.assignSequence(c, q.target)
 	}
 	r.queues, r.chunks = append(r.queues, q), append(r.chunks, c)
 	r.size += c.size + partitionOverhead
@@ -160,12 +150,26 @@ func blockError(b *sarama.ProduceResponseBlock, client *wire.Client) error {
 	case b == nil:
 		return sarama.ErrIncompleteResponse
 	case errors.Is(b.Err, sarama.ErrNoError), errors.Is(b.Err, sarama.ErrDuplicateSequenceNumber):
-		// Sequence numbers that the broker may have appended are never given to other records. So a
-		// duplicate can only be this batch, appended by an earlier attempt.
+		// Sequence numbers are never given to other records. So a duplicate can only be this batch,
+		// appended by an earlier attempt.
 		return nil
 	default:
 		return client.BatchError(b)
 	}
+}
+
+// isOutcomeUnknown reports whether a failed send may have been appended. With a journal that
+// includes LEADER_NOT_AVAILABLE in a response: AutoMQ answers so if it has forwarded the request to
+// the leader and lost the response, and events that then got new numbers would be duplicated.
+func (d *delivery) isOutcomeUnknown(result chunkResult) bool {
+	if result.err == nil {
+		return false
+	}
+	mayBeForwarded := result.block != nil && errors.Is(result.err, sarama.ErrLeaderNotAvailable)
+	if mayBeForwarded && d.journal != nil {
+		return true
+	}
+	return wire.Classify(result.err).Class == wire.ClassMaybeAppended
 }
 
 // applyResult returns an error if the chunk failed and has to be retried or given up.
@@ -203,7 +207,8 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 	case result.request.isTooLarge && !c.mayBeAppended:
 		d.applyTooLarge(q, result.request)
 		return nil
-	case v.Class == wire.ClassMaybeAppended:
+	case d.isOutcomeUnknown(result):
+		c.mayArriveLate = c.mayArriveLate || result.block == nil
 		if !c.mayBeAppended {
 			d.setUnknown(c)
 		}
@@ -247,8 +252,7 @@ func (q *queue) advance() {
 
 // isolate handles a chunk that the broker has refused because of a record. The records that the
 // broker names get refusal as their outcome, and the others are sent again. If it names none, the
-// chunk is split and sent again. Nothing was appended, so without a journal the sequence numbers
-// can be reused.
+// chunk is split and sent again.
 func (d *delivery) isolate(q *queue, result chunkResult, refusal event.Outcome) {
 	c := q.chunks[0]
 	q.advance()

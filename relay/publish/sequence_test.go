@@ -13,8 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Before a partition's sequence numbers run out, the session takes a new
-// producer id.
+// Before a partition's sequence numbers or the epochs run out, the session takes a new producer id.
 func TestSequenceNumbersRunOut(t *testing.T) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "t"))
 	require.NoError(t, err)
@@ -39,6 +38,11 @@ func TestSequenceNumbersRunOut(t *testing.T) {
 	send()
 	require.NotEqual(t, first, p.session.producer)
 	require.EqualValues(t, 2, p.session.nextSequence[to])
+
+	second := p.session.producer
+	p.session.producer.Epoch, p.session.isEpochSpent = math.MaxInt16, true
+	send()
+	require.NotEqual(t, second.ID, p.session.producer.ID)
 }
 
 func TestBackoff(t *testing.T) {

@@ -14,24 +14,24 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
-// session is the state that is discarded after an unknown outcome: connections, metadata, producer
-// id and sequence numbers. It is not safe for concurrent use.
+// session is the state that is discarded after a failure of the cluster: connections, metadata,
+// producer id and sequence numbers. It is not safe for concurrent use.
 type session struct {
 	config Config
 	client *wire.Client
 
 	producer     event.Producer
 	nextSequence map[wire.TopicPartition]int32
+	// unacknowledged holds, for each partition, the chunk that has its next sequence numbers and no
+	// acknowledgement yet. isEpochSpent is set if no further chunk may be numbered in this epoch.
+	unacknowledged map[wire.TopicPartition]*chunk
+	isEpochSpent   bool
 	// cluster is the cluster that has issued the producer id.
 	cluster cluster
 	// The next fields serve batches with a journal; see journal.go. producerSince is when the producer
-	// id was issued, and term is the journal's term in which it is used. unacknowledged holds, for
-	// each partition, the chunk that has its next sequence numbers and no acknowledgement yet.
-	// isEpochSpent is set if no further chunk may be numbered in this epoch.
-	producerSince  time.Time
-	term           uint64
-	unacknowledged map[wire.TopicPartition]*chunk
-	isEpochSpent   bool
+	// id was issued, and term is the journal's term in which it is used.
+	producerSince time.Time
+	term          uint64
 	// usesRepeatEpochs is set if the producer id comes from a journal entry that this session
 	// repeats. Its next epoch is then one of those that are reserved for repeats.
 	usesRepeatEpochs bool

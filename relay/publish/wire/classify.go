@@ -59,10 +59,13 @@ const (
 // errorCodes classifies Kafka's error codes, among them all that a produce response can carry. The
 // exception is DUPLICATE_SEQUENCE_NUMBER, which is a success.
 //
-// A code that can also follow an append must be ClassMaybeAppended: otherwise its sequence numbers
-// would be reused, and the broker would drop new records as duplicates. Kafka checks rights,
+// A code that can also follow an append must be ClassMaybeAppended: otherwise its events could get
+// new sequence numbers, and be duplicated without being counted as in doubt. Kafka checks rights,
 // replicas, records and the producer's state before it appends. After that, only the write to the
 // log and the wait for the followers can fail. No code says anything about an earlier send.
+//
+// LEADER_NOT_AVAILABLE mostly comes from metadata, before any send. Package publish decides what it
+// means in a produce response.
 var errorCodes = map[sarama.KError]Classification{
 	// Caused by a record.
 	sarama.ErrMessageSizeTooLarge: {

@@ -33,6 +33,27 @@ func (r KafkaRequest) EncodeResponse(response kmsg.Response) []byte {
 	return response.AppendTo(r.responseHeader())
 }
 
+// ChangeProduceResponse lets the broker handle a produce request, and returns its response with
+// change applied to the answer of each partition.
+func (r KafkaRequest) ChangeProduceResponse(
+	forward func() ([]byte, error), change func(*kmsg.ProduceResponseTopicPartition),
+) ([]byte, error) {
+	raw, err := forward()
+	if err != nil {
+		return nil, err
+	}
+	response := r.Body.ResponseKind().(*kmsg.ProduceResponse)
+	if err := response.ReadFrom(raw[len(r.responseHeader()):]); err != nil {
+		return nil, err
+	}
+	for _, topic := range response.Topics {
+		for i := range topic.Partitions {
+			change(&topic.Partitions[i])
+		}
+	}
+	return r.EncodeResponse(response), nil
+}
+
 func (r KafkaRequest) responseHeader() []byte {
 	correlationID := slices.Clone(r.Raw[4:8])
 	if r.Body.IsFlexible() {

@@ -16,6 +16,7 @@ type Proxy struct {
 	listener
 	upstream   atomic.Pointer[string]
 	dropping   atomic.Bool
+	refusing   atomic.Bool
 	roundTrips atomic.Int64
 	// released is closed when the latest HoldRequests ends.
 	released  atomic.Pointer[chan struct{}]
@@ -61,6 +62,9 @@ func (p *Proxy) start(address, upstream string, forward func(client, server net.
 	p.upstream.Store(&upstream)
 	p.faults.ended = make(chan struct{})
 	p.serve = func(client net.Conn) {
+		if p.refusing.Load() {
+			return
+		}
 		if server, err := net.Dial("tcp", *p.upstream.Load()); err == nil {
 			p.use(server, func(server net.Conn) { forward(clientConn{client, p, &atomic.Bool{}}, server) })
 		}
@@ -90,6 +94,10 @@ func (p *Proxy) URI(uri string) string {
 
 // DropResponses sets whether the server's bytes are discarded. Requests still arrive.
 func (p *Proxy) DropResponses(drop bool) { p.dropping.Store(drop) }
+
+// RefuseNewConnections closes each further connection at once, as a broker does at its connection
+// limit. The open ones keep working.
+func (p *Proxy) RefuseNewConnections() { p.refusing.Store(true) }
 
 // HoldRequests delays everything that clients send until release is called. Connections stay open.
 func (p *Proxy) HoldRequests() (release func()) {
