@@ -48,6 +48,7 @@ func (r *Relay) openStore() error {
 	config.InDoubt = func(cause string, eventIDs []string) {
 		observe.LogInDoubt(r.log, cause, eventIDs)
 	}
+	config.Interfered = observe.LogInterference(r.log)
 	var err error
 	r.store, r.table, err = newStore(r.db, config)
 	return err

@@ -26,8 +26,43 @@ var settleMutations = []mutation{
 	},
 	{
 		"an unsettled row under a shared lock that is marked for good",
-		overlay.Change{File: shards + "/sql/settle_mark.sql", Old: `{{if .KeepsRows}}NO KEY {{end}}`, New: `NO KEY `},
+		overlay.Change{File: shards + "/sql/settle_lock.sql", Old: `{{if .KeepsRows}}NO KEY {{end}}`, New: `NO KEY `},
 		test{shards, "TestRowUnderASharedLockIsDeletedLater"},
+	},
+	{
+		"a settle that marks a row whose lock has just ended",
+		overlay.Change{File: shards + "/sql/shared_rows.sql", Old: `::int8[]))) IS TRUE`, New: `::int8[]))) IS NOT NULL`},
+		test{shards, "TestRowWhoseLockEndsDuringTheSettleIsDeletedLater"},
+	},
+	{
+		"interference by shard: a change that goes unnoticed",
+		overlay.Change{File: shards + "/sql/settle_lock.sql", Old: `o.xmin <> c.version`, New: `false`},
+		test{shards, "TestConformance/interference/an update, rows deleted"},
+	},
+	{
+		"interference by shard: a rewrite that counts as a change",
+		overlay.Change{File: shards + "/interference.go", Old: `r.epoch == epoch`, New: `r.epoch <= epoch`},
+		test{shards, "TestConformance/interference/a rewrite by ALTER TABLE, rows kept"},
+	},
+	{
+		"interference by shard: a lost response that counts as a delete",
+		overlay.Change{File: shards + "/interference.go", Old: `sqlstore.IsRolledBack(err) ||`, New: `sqlstore.IsRolledBack(err) || true ||`},
+		test{shards, "TestConformance/lost settle response"},
+	},
+	{
+		"interference in rows: a change that goes unnoticed",
+		overlay.Change{File: store + "/sql/shared_guard.sql", Old: `IS NOT FALSE`, New: `IS NOT DISTINCT FROM (o.xmin = @version::xid)`},
+		test{store, "TestConformance/interference/an update, rows kept"},
+	},
+	{
+		"interference in rows: a repeated settle that counts as a delete",
+		overlay.Change{File: store + "/settle.go", Old: `defer c.setMayBeGone(rows)`, New: `_ = rows`},
+		test{store, "TestConformance/lost settle response"},
+	},
+	{
+		"interference in rows: a takeover that counts as a delete",
+		overlay.Change{File: store + "/interference.go", Old: `< s.config.Lease`, New: `> 0`},
+		test{store, "TestRowThatIsGoneAfterTheLeaseHasNotVanished"},
 	},
 	{
 		"an unsettled event that hides its replay",

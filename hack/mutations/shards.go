@@ -162,6 +162,21 @@ var shardMutations = []mutation{
 		test{shards, "TestClearedFailuresOfMoreKeysThanAreListedAreRetried"},
 	},
 	{
+		"a search that leaves a hidden retry below its position",
+		overlay.Change{File: shards + "/search.go", Old: `session.cursor.RescanRetries(shard)`, New: `_ = shard`},
+		test{shards, "TestProbeFindsARowThatTheUserHasMadeDue"},
+	},
+	{
+		"a search that leaves a hidden blocked row out of the listing",
+		overlay.Change{File: shards + "/search.go", Old: `session.cursor.ForgetDelayed()`, New: `_ = shard`},
+		test{shards, "TestSearchFindsARowThatTheUserHasMadeDue/republished blocked row, ordered"},
+	},
+	{
+		"a search for hidden retries that reads all shards at once",
+		overlay.Change{File: shards + "/search.go", Old: ` && work < searchRange`},
+		test{shards, "TestSearchOfDelayedRowsKeepsItsBudgetAndReachesEveryShard"},
+	},
+	{
 		"a search for low rows that ends at a lowered watermark",
 		overlay.Change{File: shards + "/search.go", Old: `max(highest, view.Position(shard))`, New: `min(max(highest, view.Position(shard)), view.Watermark())`},
 		test{shards, "TestRowAboveALoweredWatermarkIsFound"},

@@ -114,6 +114,27 @@ func (l *eventLog) about(e event.Event) *slog.Logger {
 // shortened bounds a value from a row. Every legal topic name fits.
 func shortened(text string) string { return fmt.Sprintf("%.256s", text) }
 
+// LogInterference returns a function that warns of rows which were changed or deleted while their
+// events were in flight. Each of its two lines appears at most once a minute.
+func LogInterference(log *slog.Logger) func(changed, vanished int) {
+	changes := &repeatedLine{write: func(counts []int) {
+		log.Warn("rows were changed while their events were in flight, the changes may never be published", "rows", counts[0],
+			"remedy", "insert a new row instead of updating one")
+	}}
+	deletions := &repeatedLine{write: func(counts []int) {
+		log.Warn("rows vanished while their events were in flight, rows that are deleted earlier are never published", "rows", counts[0],
+			"remedy", "let only relays delete unsent rows or mark them as sent, and look for a foreign key with ON DELETE CASCADE")
+	}}
+	return func(changed, vanished int) {
+		if changed > 0 {
+			changes.add(changed)
+		}
+		if vanished > 0 {
+			deletions.add(vanished)
+		}
+	}
+}
+
 // maxIDBytesPerLine keeps a line below the 16 KiB at which container runtimes split it.
 const maxIDBytesPerLine = 4096
 

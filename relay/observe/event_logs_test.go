@@ -136,3 +136,29 @@ func TestTopicThatRefusesEverythingMakesAFewLinesAMinute(t *testing.T) {
 		require.Equal(t, 5+2+2, strings.Count(text.String(), "\n"), text.String())
 	})
 }
+
+func TestInterferenceMakesAFewLinesAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		text, observe := newEventLog()
+		interfered := LogInterference(slog.New(slog.NewTextHandler(text, nil)))
+		interfered(2, 0)
+		require.Regexp(t, `WARN msg="rows were changed .* rows=2 `, text.String())
+		require.NotContains(t, text.String(), "vanished")
+		for range 100 {
+			interfered(1, 3)
+			observe(pipeline.Settled{Rows: event.RowCounts{AlreadyRecorded: 3}})
+		}
+		require.Equal(t, 3, strings.Count(text.String(), "\n"), text.String())
+		for range 100 {
+			observe(pipeline.Settled{Rows: event.RowCounts{Stale: 1}})
+		}
+		require.Equal(t, 3+staleLinesPerMinute, strings.Count(text.String(), "\n"))
+
+		time.Sleep(10 * time.Minute)
+		synctest.Wait()
+		require.Regexp(t, `rows were changed .* rows=100 `, text.String())
+		require.Regexp(t, `rows vanished .* rows=297 `, text.String())
+		require.Contains(t, text.String(), "stale=80 alreadyMine=297 ")
+		require.Equal(t, 6+staleLinesPerMinute, strings.Count(text.String(), "\n"))
+	})
+}

@@ -21,7 +21,7 @@ const minLoggedStall = 2 * time.Second
 // credential.
 func Logs(log *slog.Logger, defaultTopic string) pipeline.Observer {
 	return pipeline.Observers(logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log), logAudit(log),
-		logRegistry(log), logUnpublished(log), logRole(log), logExpiredClaims(log), logTakenShards(log))
+		logRegistry(log), logUnpublished(log), logUnrecorded(log), logRole(log), logExpiredClaims(log), logTakenShards(log))
 }
 
 // logEachBatch logs the size and duration of each step of a batch, but no key or payload. An idle
@@ -55,15 +55,36 @@ func logBatches(log *slog.Logger) pipeline.Observer {
 			}
 		case pipeline.PoisonSuspected:
 			log.Warn("healthy broker did not acknowledge a batch, poison event suspected", "events", len(n.Batch.Events), "error", n.Err)
-		case pipeline.Settled:
-			if n.Rows.Unchanged() > 0 { // logEvents names the FAILED ones.
-				log.Warn("batch not fully recorded as sent", "failed", n.Rows.Failed,
-					"stale", n.Rows.Stale, "alreadyMine", n.Rows.AlreadyRecorded, "overtaken", n.Rows.MovedByConsumer)
-			}
 		case pipeline.SettleFailed:
 			log.Error("outcomes not recorded, rows stay in the table", "rows", n.Rows, "error", n.Err)
 		case pipeline.Purged:
 			log.Debug("retention deleted published rows", "rows", n.Rows, "took", n.Took.String())
+		}
+	}
+}
+
+// staleLinesPerMinute allows a line for each batch that a relay has in flight when it loses its
+// claims, several times over.
+const staleLinesPerMinute = 20
+
+// logUnrecorded sums up the outcomes that were not recorded, which recur while the application
+// changes or deletes rows. A batch with stale rows has its own line, because its time explains
+// duplicates.
+func logUnrecorded(log *slog.Logger) pipeline.Observer {
+	write := func(counts []int) {
+		log.Warn("batch not fully recorded as sent", "failed", counts[0], "stale", counts[1], "alreadyMine", counts[2], "overtaken", counts[3])
+	}
+	sums, staleLines := &repeatedLine{write: write}, &lineLimit{}
+	return func(notice pipeline.Notice) {
+		n, ok := notice.(pipeline.Settled)
+		if !ok || n.Rows.Unchanged() == 0 {
+			return
+		}
+		counts := []int{n.Rows.Failed, n.Rows.Stale, n.Rows.AlreadyRecorded, n.Rows.MovedByConsumer}
+		if n.Rows.Stale > 0 && staleLines.allowFor(lineCause{}, staleLinesPerMinute) {
+			write(counts)
+		} else {
+			sums.add(counts...)
 		}
 	}
 }

@@ -271,6 +271,8 @@ type events struct {
 	// An empty topic is the fleet's.
 	topic    string
 	isFailed bool
+	// isOverdue gives the rows a due time in the past.
+	isOverdue bool
 }
 
 // numbers is a range of the numbers of events.
@@ -283,6 +285,9 @@ func (f *fleet) write(conn *pgx.Conn, e events) numbers {
 	columns, values := "", ""
 	if e.isFailed {
 		columns, values = ", attempts, next_attempt_at, failed_at, last_error", ", 1, now(), now(), 'refused'"
+	}
+	if e.isOverdue {
+		columns, values = ", next_attempt_at", ", now() - interval '10 min'"
 	}
 	database.Exec(f.t, conn, `INSERT INTO outbox (event_id, topic, key, payload`+columns+`)
 		SELECT md5(n::text)::uuid, nullif($1, ''), $2::text || n % $3::int, rpad(n::text, 200)::json`+values+`

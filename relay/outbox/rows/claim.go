@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -36,6 +37,12 @@ type claim struct {
 	// tableOID is set for a table without a token. Another table that takes its name may have
 	// other events under the same ids and generations.
 	tableOID string
+
+	// lastWrite is nil while the outcome of a renewal is unknown.
+	lastWrite atomic.Pointer[ownWrite]
+	// mayBeGone is set for a row that was reported as vanished, or that this claim has tried to
+	// record as sent. Retention or a consumer may then have deleted it.
+	mayBeGone []bool
 }
 
 func (c *claim) rowKey(row int) sqlstore.RowKey {
@@ -108,6 +115,7 @@ func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.S
 		return nil, err
 	}
 	pending.tableOID = stmts.TableOID()
+	pending.lastWrite = &ownWrite{version: pending.version, stmts: stmts, began: pending.started}
 	return pending, nil
 }
 
@@ -135,6 +143,9 @@ type pendingClaim struct {
 	now             time.Time
 	serverStartedAt string
 	tableOID        string
+	// version is the id of the claim's transaction.
+	version   uint32
+	lastWrite *ownWrite
 	// nextWatermark is the due time at which the next scan starts; zero means the oldest row.
 	nextWatermark time.Time
 	poisonWaiting bool
@@ -283,10 +294,11 @@ func (pending *pendingClaim) collect(name string, rows pgx.Rows) error {
 		bytes                         pgtype.Int4
 		partition                     pgtype.Text
 		reclaimed                     pgtype.Bool
+		version                       pgtype.Uint32
 	)
 	result := sqlstore.ScanTargets{
 		"id": &id, "generation": &generation, "attempts": &attempts, "due": &due, "bytes": &bytes,
-		"partition": &partition, "watermark": &nextWatermark, "reclaimed": &reclaimed,
+		"partition": &partition, "watermark": &nextWatermark, "reclaimed": &reclaimed, "version": &version,
 	}
 	switch name {
 	case "claim_priority":
@@ -298,7 +310,7 @@ func (pending *pendingClaim) collect(name string, rows pgx.Rows) error {
 		if !generation.Valid { // An ordered claim that took nothing still returns nextKey.
 			return nil
 		}
-		pending.nextWatermark = sqlstore.Finite(nextWatermark)
+		pending.nextWatermark, pending.version = sqlstore.Finite(nextWatermark), version.Uint32
 		pending.taken = append(pending.taken, claimedRow{
 			id: id.String(), generation: generation.Int64, attempts: attempts.Int64, due: sqlstore.Finite(due),
 			bytes: bytes.Int32, partition: partition.String, reclaimed: reclaimed.Bool, ordinal: ordinal,
@@ -319,8 +331,8 @@ var errOverClaimed = errors.New("the claim took too many rows")
 // error of severity ERROR means that the claim was rolled back. An error that ends the session can
 // also arrive after the commit.
 func maybeCommitted(err error) bool {
-	if server, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return server.SeverityUnlocalized != "ERROR" && server.Severity != "ERROR"
+	if _, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return !sqlstore.IsRolledBack(err)
 	}
 	return !pgconn.SafeToRetry(err)
 }
@@ -334,7 +346,7 @@ func newToken() (token uuid.UUID) {
 }
 
 func newClaim(fence string, rows []claimedRow) *claim {
-	c := &claim{fence: fence}
+	c := &claim{fence: fence, mayBeGone: make([]bool, len(rows))}
 	for i, row := range rows {
 		if i == 0 || row.due.Before(c.oldest) {
 			c.oldest = row.due

@@ -20,7 +20,7 @@
 //   - The relay starts its lease timer before it sends the claim, so that timer expires first.
 //   - A settle, release or renewal changes a row only if id, status, generation and token match and
 //     the lease has not expired (I2, sql/shared_guard.sql). A rejected update is never retried with
-//     fewer conditions.
+//     a weaker guard.
 //   - The claim counts the attempt, so an event that crashes relays still runs out of attempts
 //     (I3).
 //   - A claim's commit is durable whatever synchronous_commit is, and the relay uses the batch only
@@ -38,7 +38,8 @@
 // returns unsent rows and refunds their attempt; they are due at once after a shutdown, and keep
 // their due time in an outage. Rows that were sent but not acknowledged keep their claim and get
 // only the refund. A renewal restarts a lease that has not expired. The store reads rejected rows
-// once to count the cause: already recorded, advanced by a consumer, or claim lost.
+// once to count the cause: already recorded, advanced by a consumer, or claim lost. It also reports
+// rows that someone else has changed or deleted in flight (interference.go).
 //
 // Process stalls. A relay may stall for an hour and then continue. The guard then rejects its
 // writes. An event that already reached the broker may be published again, with the same identity

@@ -165,7 +165,7 @@ func (d table) literals(t *testing.T) pgx.NamedArgs {
 	t.Helper()
 	fence, ids, numbers := d.someKeys(t)
 	all := pgx.NamedArgs{
-		"fence": fence, "ids": ids, "generations": numbers, "partitions": "array_fill(" + fence + "::text, '{500}')",
+		"version": "'3'", "fence": fence, "ids": ids, "generations": numbers, "partitions": "array_fill(" + fence + "::text, '{500}')",
 		"delays": "'{}'", "reasons": "'{}'", "attempts": "'{}'", "due_now": "true", "earliest": "'28 s'", "latest": "'32 s'",
 		"replay": `'\x01'`, "before": "now()", "reason": "'why'", "requested_by": "'who'", "keys": "NULL", "topics": "NULL", "since": "'-infinity'", "error_pattern": "NULL",
 		"limit": "100000", "max_bytes": "1000", "window": "'1 hour'", "config_hash": "'0a1b2c3d'", "count_all": "true",

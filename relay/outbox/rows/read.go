@@ -31,6 +31,7 @@ func (s *Store) read(ctx context.Context, pending *pendingClaim) (event.Batch, e
 	stop := s.renewWhileReading(ctx, all, &b)
 	err := reader.Read(ctx)
 	stop()
+	pending.lastWrite = all.lastWrite.Load()
 	if err != nil {
 		s.rememberForRelease(pending)
 		s.shrinkNextClaim(len(reader.Rows))
@@ -62,6 +63,7 @@ func (s *Store) fill(b *event.Batch, pending *pendingClaim, rows []sqlstore.Clai
 
 func (s *Store) claimOfRows(pending *pendingClaim, rows []claimedRow) *claim {
 	c := newClaim(s.fence(pending), rows)
+	c.lastWrite.Store(pending.lastWrite)
 	if s.config.Mapping.ClaimToken == "" {
 		c.tableOID = pending.tableOID
 	}

@@ -99,8 +99,8 @@ func (s *Store) settlement(action event.Action, c *claim, rows []int, settlement
 	case event.Sent, event.Leave:
 	}
 	return guardedUpdate{
-		statement: "settle_sent",
-		count:     func(n int) event.RowCounts { return event.RowCounts{Sent: n} }, isAlreadyApplied: endedAs(m.Sent),
+		statement: "settle_sent", isSent: true,
+		count: func(n int) event.RowCounts { return event.RowCounts{Sent: n} }, isAlreadyApplied: endedAs(m.Sent),
 	}
 }
 
@@ -197,6 +197,8 @@ type guardedUpdate struct {
 	// isSettle is set if the statement ends the claim on each row that it changes. If the guard still
 	// holds for a row afterwards, the write was skipped; see errSkipped.
 	isSettle bool
+	// isSent is set if the statement records events as published.
+	isSent bool
 }
 
 // errSkipped is the error of a settle whose UPDATE has left a row unchanged although the guard
@@ -209,7 +211,10 @@ func (s *Store) runGuarded(ctx context.Context, c *claim, rows []int, update gua
 	if len(rows) == 0 {
 		return event.RowCounts{}, nil
 	}
-	changed, err := s.exec(ctx, update, func(stmts *sqlstore.Statements) pgx.NamedArgs { return c.args(rows, stmts, update.args) })
+	changed, err := s.execAndReportChanges(ctx, c, rows, update)
+	if update.isSent {
+		defer c.setMayBeGone(rows)
+	}
 	if err != nil {
 		return event.RowCounts{}, err
 	}
@@ -269,8 +274,12 @@ func (s *Store) countUnchanged(ctx context.Context, c *claim, rows []int, change
 		return event.RowCounts{}, err
 	}
 	var seen event.RowCounts
+	var missing []int
 	for _, row := range rows {
 		now, there := states[c.rowKey(row)]
+		if !there {
+			missing = append(missing, row)
+		}
 		found := rowAfterUpdate{current: now, generation: c.generations[row], attempts: c.attempts[row]}
 		if s.config.Mapping.ClaimToken != "" {
 			found.token = c.fence
@@ -287,6 +296,7 @@ func (s *Store) countUnchanged(ctx context.Context, c *claim, rows []int, change
 		}
 	}
 	refused := len(rows) - changed
+	s.reportVanished(c, missing, refused)
 	// The loop above has also counted the rows that the statement did change. A renewed row has no
 	// mark of its renewal and was counted as stale, so the counts are limited to the number of refused
 	// rows.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -124,4 +125,21 @@ func TestLostOwnershipAllowsOnlySettles(t *testing.T) {
 	settled, err := store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Sent}})
 	require.NoError(t, err)
 	require.Equal(t, event.RowCounts{Sent: 1}, settled)
+}
+
+// Another relay may have published the row after the lease, and retention may have deleted it.
+func TestRowThatIsGoneAfterTheLeaseHasNotVanished(t *testing.T) {
+	t.Parallel()
+	d := database.New(t)
+	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
+	reports := 0
+	store, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: time.Second, Interfered: func(int, int) { reports++ }})
+	require.NoError(t, err)
+	batch := claim(t, store, 1)
+	time.Sleep(time.Second)
+	database.Exec(t, d.Owner, "DELETE FROM outbox")
+	settled, err := store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Sent}})
+	require.NoError(t, err)
+	require.Equal(t, event.RowCounts{Stale: 1}, settled)
+	require.Zero(t, reports)
 }

@@ -204,7 +204,7 @@ func (c Config) PlanChecks(l sqlstore.Layout) []sqlstore.PlanCheck {
 	args := pgx.NamedArgs{
 		"token": token, "isolated_token": token, "lease": 30 * time.Second, "max_attempts": int64(1), "outages": "{}",
 		"due_since": orNegativeInfinity(time.Time{}), "start_key": nil, "scan_keys": true,
-		"fence": token, "ids": s.IDs(nil), "generations": []int64{}, "partitions": []string{},
+		"fence": token, "ids": s.IDs(nil), "generations": []int64{}, "partitions": []string{}, "version": nil,
 	}
 	if m.ClaimToken == "" {
 		args["fence"] = time.Unix(0, 0).UTC().Format(time.RFC3339)

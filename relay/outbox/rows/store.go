@@ -3,6 +3,7 @@ package rows
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -67,19 +68,20 @@ func (s *Store) recordError(ctx context.Context, operation string, err error) er
 	return problem
 }
 
-// exec runs a guarded statement and returns the number of changed rows. It retries after a deadlock
-// with another session.
-func (s *Store) exec(ctx context.Context, update guardedUpdate, args func(*sqlstore.Statements) pgx.NamedArgs) (changed int, err error) {
+// exec runs a guarded statement. Unless since is nil, a renewal or settle_sent.sql leaves out the
+// rows that have changed since then. It retries after a deadlock with another session.
+func (s *Store) exec(ctx context.Context, c *claim, rows []int, update guardedUpdate, since *ownWrite) (write ownWrite, err error) {
 	err = sqlstore.RetryOnConflict(func() error {
 		return s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
 			tx := &pgx.Batch{}
 			if update.isRenewal {
 				s.QueueOwnershipCheck(tx)
 			}
-			tag, err := s.RunIn(ctx, conn, tx, stmts.Get(update.statement), args(stmts))
-			changed = int(tag.RowsAffected())
-			return err
+			stmt, args := stmts.Get(update.statement), c.args(rows, stmts, update.args)
+			args["version"], write = since.versionFor(stmts), ownWrite{stmts: stmts, began: time.Now()}
+			tx.Queue(stmt.SQL, stmt.Args(args)...).Query(write.scan)
+			return s.CommitIfSameTable(ctx, conn, tx, stmts)
 		})
 	})
-	return changed, err
+	return write, err
 }

@@ -328,6 +328,7 @@ func (c *connection) settleByCTID(ctx context.Context, claim *claim, some []*row
 	} else {
 		err = c.store.CommitIfSameFile(ctx, c.conn, &tx.batch, c.stmts)
 	}
+	c.reportSettleByCTID(ctx, some, changed, err)
 	if err == nil {
 		markClosed()
 		if changed == len(some) {

@@ -82,6 +82,8 @@ type row struct {
 	published, recorded bool
 	// isStuck is set if the database has refused to remove the published row.
 	isStuck bool
+	// mayBeRemoved is set if a settle of this relay has removed the row, or may have.
+	mayBeRemoved bool
 }
 
 // errForeignBatch is a bug of the caller.

@@ -234,7 +234,9 @@ func TestClearedFailuresOfMoreKeysThanAreListedAreRetried(t *testing.T) {
 	r := q.relayPastDeadRows()
 	require.Empty(t, r.Drain())
 	q.Exec(clearFailure)
-	require.Equal(t, sqlstore.BacklogCap, q.survey(r).Eligible)
+	q.totalWork()
+	r.store.AllowCompleteListing()
+	require.Equal(t, sqlstore.BacklogCap, r.eligible(t)) // No search for low rows helps the relay.
 	r.follow(t)
 	require.NotEmpty(t, r.Claim().Events)
 }

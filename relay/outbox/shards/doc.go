@@ -42,8 +42,8 @@
 // Four jobs run beside the batches (Store.Run). Balance sends heartbeats, and takes or gives up
 // shards. followTableByNeed finds due retries, tries again to remove the rows in pendingRemoval,
 // and raises the low watermark when that is worth its cost (positions.go). FindLowRows searches for
-// rows below the scan positions (search.go). TakeBackCrashes corrects the crash table after batches
-// that the relay has survived (crashes.go).
+// queued and delayed rows below the scan positions (search.go). TakeBackCrashes corrects the crash
+// table after batches that the relay has survived (crashes.go).
 //
 // # Dead rows
 //
@@ -134,6 +134,8 @@
 //	                             another row.
 //	claim.settledBeforeFallback  Rows that a partial settle has removed would count as recorded by
 //	                             another relay.
+//	row.mayBeRemoved             A repeated settle would warn of the rows that it has removed itself
+//	                             (interference.go).
 //	session.ctidPause            Each settle would first wait for a locked row.
 //	session.nextComparison       A sequence that was set back below a delayed or FAILED row would
 //	                             go unnoticed.

@@ -83,6 +83,8 @@ var errOutOfOrder = errors.New("a published row that stays has later events")
 
 func (c *connection) deleteOrMark(ctx context.Context, some []*row, statements ...string) (changed int, remaining []*row, err error) {
 	tx, args := c.begin(), c.rowArgs(some)
+	var locks settleLocks
+	queueOne(tx, &locks, "settle_lock", args)
 	for _, name := range statements {
 		tx.queueExec(name, args, &changed)
 	}
@@ -100,8 +102,10 @@ func (c *connection) deleteOrMark(ctx context.Context, some []*row, statements .
 		})
 	}
 	if err := tx.commit(ctx); err != nil {
+		noteFailedRemoval(some, err)
 		return 0, remaining, err
 	}
+	c.reportRemoval(ctx, some, locks, remaining)
 	if changed+len(remaining) < len(some) {
 		if err := c.doubtChanged(ctx, without(slices.Clone(some), remaining)); err != nil {
 			return 0, remaining, err

@@ -45,6 +45,9 @@ func (c *connection) recordRefused(ctx context.Context, claim *claim, action eve
 	// The statement does not say which rows it has missed. If it has missed any, no row counts as
 	// recorded, so that the next scan starts low enough to find them.
 	setRecorded(some, changed == len(some))
+	if changed < len(some) {
+		c.reportVanished(ctx, some, len(some))
+	}
 	return changed, nil
 }
 

@@ -13,9 +13,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
-// This file searches for queued rows outside claims, and tells the cursor what it finds. Each
-// number belongs to one row, so a search over a range of numbers does a bounded amount of work,
-// however many rows of the table are dead or uncommitted.
+// This file searches for rows outside claims, and tells the cursor what it finds. Each number
+// belongs to one row, so a search over a range of numbers does a bounded amount of work, however
+// many rows of the table are dead or uncommitted. No index has the delayed rows in the order of
+// their numbers, so those are searched shard by shard.
 
 const (
 	// lookback is how many numbers below the highest position every call of FindLowRows searches. An
@@ -40,9 +41,10 @@ type searchResult struct {
 // times as large might read more than about searchRange rows.
 func (r searchResult) isCostly() bool { return r.Work > searchRange/rangeGrowth/2 }
 
-// FindLowRows looks for queued rows below the scan positions, and moves the positions back so that
-// claims find them. Such a row has an explicit id, or a number that an earlier transaction has
-// drawn. Each call searches the recent numbers, and continues the sweep through the older ones.
+// FindLowRows looks for rows below the scan positions, and moves the positions back so that claims,
+// the backlog and the audit find them. Such a row has an explicit id, a number that an earlier
+// transaction has drawn, or a due time in the past that no relay has set. Each call searches the
+// recent numbers, and continues the sweep through the older ones and through the delayed rows.
 func (s *Store) FindLowRows(ctx context.Context) error {
 	err := s.watch(s.watchingSession(), func(session *session) error { return s.findLowRows(ctx, session) })
 	return s.HandleError("find rows below the scan positions", err)
@@ -76,6 +78,9 @@ func (s *Store) findLowRows(ctx context.Context, session *session) error {
 	if err == nil {
 		err = s.sweepOldNumbers(ctx, session, recent)
 	}
+	if err == nil && s.deadDelayedRows.exist() { // Otherwise scans of delayed rows start at the beginning.
+		err = s.sweepDelayedRows(ctx, session)
+	}
 	return err
 }
 
@@ -97,6 +102,8 @@ type sweep struct {
 	isCheap bool
 	// pauses counts the calls to leave out after a range that had far more than searchRange rows.
 	pauses int64
+	// nextShard is the shard whose delayed rows are searched next. delayedPauses is pauses for them.
+	nextShard, delayedPauses int64
 }
 
 // sweepOldNumbers continues the sweep among the numbers below top, in growing ranges. It stops
@@ -157,6 +164,58 @@ func nextRange(view *cursor.View, below int64, size uint64) (first int64, shards
 		}
 	}
 	return first, shards
+}
+
+// sweepDelayedRows continues the sweep with the delayed rows of the next shards, until it has
+// searched all shards or has done the work of about searchRange rows. It passes 100,000 dead rows in
+// eight calls.
+func (s *Store) sweepDelayedRows(ctx context.Context, session *session) error {
+	w := &session.sweep
+	if w.delayedPauses > 0 {
+		w.delayedPauses--
+		return nil
+	}
+	var work int64
+	for searched := 0; searched < Count && work < searchRange; searched++ {
+		shard := w.nextShard
+		w.nextShard = shardOf(shard + 1) // A shard that times out must not keep the others waiting.
+		found, err := s.searchRetries(ctx, session, shard)
+		if err != nil {
+			return ignoreOverload(err)
+		}
+		work += found.work()
+	}
+	w.delayedPauses = work / (2 * searchRange)
+	return nil
+}
+
+// retriesResult is the row of search_retries.sql.
+type retriesResult struct {
+	IsBelowDueFrom, IsBelowKeyPosition bool
+	IndexWork, TablePages              int64
+}
+
+// work counts an index entry as a quarter of a page. A batch of retries leaves its dead rows in a
+// few pages, so the sweep passes those much faster than rows that each have a page of their own.
+func (r retriesResult) work() int64 { return r.TablePages + r.IndexWork/4 }
+
+// searchRetries reads all delayed rows of a shard, and rewinds the positions that hide one.
+func (s *Store) searchRetries(ctx context.Context, session *session, shard int64) (found retriesResult, err error) {
+	err = s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
+		view, skip := c.viewAndSkip()
+		args, tx := retryArgs(view, []int64{shard}), c.begin()
+		args["shard"], args["due_from"], args["pending_removal"] = shard, dueFrom(view)[shard], skip
+		queueOne(tx, &found, "search_retries", args)
+		return tx.commit(ctx)
+	})
+	switch {
+	case err != nil:
+	case found.IsBelowKeyPosition:
+		session.cursor.ForgetDelayed()
+	case found.IsBelowDueFrom:
+		session.cursor.RescanRetries(shard)
+	}
+	return found, err
 }
 
 func ignoreOverload(err error) error {

@@ -117,8 +117,9 @@ func (s *Store) scanFurtherKeys(ctx context.Context, session *session) (metDeadR
 }
 
 // deadRows remembers that a scan from the beginning of an index has met many dead rows. Scans then
-// start at stored positions. A position can hide a row that a user has edited by hand, so scans
-// start at the beginning again once vacuum has removed half of the table's dead rows.
+// start at stored positions. A position can hide a row that a user has edited by hand until
+// FindLowRows reaches it, so scans start at the beginning again once vacuum has removed half of the
+// table's dead rows.
 type deadRows struct {
 	mu    sync.Mutex
 	found bool

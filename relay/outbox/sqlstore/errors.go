@@ -50,6 +50,15 @@ func isConflict(err error) bool {
 	return server.Code == serializationFailure || server.Code == deadlockDetected || isRecorded
 }
 
+// IsRolledBack says whether a transaction that has failed with err has certainly not committed. An
+// error that ends the session can also arrive after the commit.
+func IsRolledBack(err error) bool {
+	if server, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return server.SeverityUnlocalized == "ERROR" || server.Severity == "ERROR"
+	}
+	return errors.Is(err, errTableChanged) || errors.Is(err, errPartitionFilled)
+}
+
 // IsCausedByRow says whether the content of a row, or a trigger, causes the error. It would recur
 // and block the other rows.
 func IsCausedByRow(err error) bool {

@@ -35,6 +35,9 @@ type Config struct {
 	// published twice; it may be nil.
 	ExactlyOnce bool
 	InDoubt     func(cause string, eventIDs []string)
+	// Interfered is told how many rows someone else has changed or deleted while their events were in
+	// flight; it may be nil.
+	Interfered func(changed, vanished int)
 	// UsesSpares lets one relay keep all shards while it keeps up. Otherwise relays always divide
 	// them.
 	UsesSpares bool
@@ -178,6 +181,13 @@ func (s *Table) tryWithConnection(ctx context.Context, skipEmpty bool, fn func(c
 func (s *Table) QueueOwnershipCheck(tx *pgx.Batch) {
 	if s.config.QueueOwnershipCheck != nil {
 		s.config.QueueOwnershipCheck(tx)
+	}
+}
+
+// ReportInterference calls Config.Interfered, unless both counts are zero.
+func (s *Table) ReportInterference(changed, vanished int) {
+	if s.config.Interfered != nil && changed+vanished > 0 {
+		s.config.Interfered(changed, vanished)
 	}
 }
 

@@ -43,6 +43,7 @@ func Run(t *testing.T, subject Subject) {
 		"database clock": databaseClock, "failover": failover, "replay wakes relays": replayWakesRelays,
 		"bad rows": badRows, "slow row": slowRow, "overload": overload, "survivors": survivals,
 		"hidden rows": hiddenRows, "unreadable ids": unreadableIDs, "refusing rows": refusingRows, "long list": longList,
+		"interference": plainInterference, "interference in partitions": partitionedInterference, "lost settle response": lostSettleResponse,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -2,4 +2,5 @@
 /* relayfleet:renew */
 UPDATE {{.Table}} AS o
 SET {{.LeaseUntil}} = clock_timestamp() + @lease::interval
-WHERE {{template "guard" .}};
+WHERE {{template "guard" .}}{{template "andUnchanged" .}}
+RETURNING pg_current_xact_id()::xid AS version;

@@ -3,4 +3,4 @@
 /* relayfleet:settle_sent */
 UPDATE {{.Table}} AS o
 SET {{.StatusColumn}} = {{.Sent}}, {{.LeaseUntil}} = NULL, {{.SentTime}} = statement_timestamp(){{if .SentIsFlag}}, {{.SentAt}} = true{{end}}
-WHERE {{template "guard" .}};
+WHERE {{template "guard" .}}{{template "andUnchanged" .}};

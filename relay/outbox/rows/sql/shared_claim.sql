@@ -16,7 +16,7 @@
 -- if the row was claimed because its lease had expired.
 {{define "claimResult" -}}
 o.{{.ID}} AS id, {{.GenerationOrZero}} AS generation, {{.CounterOrZero}} AS attempts, o.{{.DueTime}} AS due,
-          {{template "estimatedBytes" .}}, {{.PartitionText}} AS partition
+          {{template "estimatedBytes" .}}, {{.PartitionText}} AS partition, pg_current_xact_id()::xid AS version
 {{- end}}
 
 -- With ordering by key: no earlier row of the same key blocks row o. The search goes backwards from

@@ -13,3 +13,10 @@ o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{if .Generation}}
   AND {{if .ClaimToken}}o.{{.ClaimToken}} = (SELECT @fence::text::{{.TokenType}}){{else}}pg_postmaster_start_time() = (SELECT @fence::text::timestamptz){{end}}
   AND o.{{.LeaseUntil}} > clock_timestamp()
 {{- end}}
+
+-- Leaves out a row that someone has changed since the transaction @version, which is the claim or
+-- its last renewal. This is no part of the guard: the relay counts such rows by repeating the
+-- statement with NULL.
+{{define "andUnchanged"}}
+  AND (o.xmin = @version::xid) IS NOT FALSE
+{{- end}}

@@ -137,7 +137,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
     "generation" = COALESCE(o."generation", 0) + 1
 WHERE o."id" = ANY (ARRAY(SELECT c.id FROM candidate AS c))
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."generation"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           COALESCE((SELECT jsonb_object_agg(w.id::text, true) FROM candidate AS w WHERE w.reclaimed)
                    ? o."id"::text, false) AS reclaimed;
@@ -184,7 +184,7 @@ SET "generation" = COALESCE(o."generation", 0) + 1,
 FROM candidate AS c
 WHERE o."id" = c.id
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."generation"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           true AS reclaimed;
 
@@ -325,7 +325,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
 FROM candidate AS c
 WHERE o."id" = c.id
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."generation"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition;
+          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version;
 
 /* relayfleet:release */
 UPDATE ONLY "public"."outbox_lab" AS o
@@ -352,7 +352,9 @@ WHERE o."id" = ANY (@ids::int8[])
       )) IS TRUE
   AND (o."status"::text || '') = 'INPROGRESS'
   AND pg_postmaster_start_time() = (SELECT @fence::text::timestamptz)
-  AND o."lease_until" > clock_timestamp();
+  AND o."lease_until" > clock_timestamp()
+  AND (o.xmin = @version::xid) IS NOT FALSE
+RETURNING pg_current_xact_id()::xid AS version;
 
 /* relayfleet:retention */
 DELETE FROM ONLY "public"."outbox_lab" AS o
@@ -412,7 +414,8 @@ WHERE o."id" = ANY (@ids::int8[])
       )) IS TRUE
   AND (o."status"::text || '') = 'INPROGRESS'
   AND pg_postmaster_start_time() = (SELECT @fence::text::timestamptz)
-  AND o."lease_until" > clock_timestamp();
+  AND o."lease_until" > clock_timestamp()
+  AND (o.xmin = @version::xid) IS NOT FALSE;
 
 /* relayfleet:unclaimable */
 WITH unset AS MATERIALIZED (

@@ -144,7 +144,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
 FROM candidate AS c
 WHERE o."id" = c.id AND o."event_id" = c.partition_key
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           COALESCE((SELECT jsonb_object_agg(w.id::text, true) FROM candidate AS w WHERE w.reclaimed)
                    ? o."id"::text, false) AS reclaimed;
@@ -193,7 +193,7 @@ SET "generation" = COALESCE(o."generation", 0) + 1,
 FROM candidate AS c
 WHERE o."id" = c.id AND o."event_id" = c.partition_key
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           true AS reclaimed;
 
@@ -468,7 +468,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
 FROM candidate AS c
 WHERE o."id" = c.id AND o."event_id" = c.partition_key
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition;
+          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition, pg_current_xact_id()::xid AS version;
 
 /* relayfleet:release */
 UPDATE "public"."outbox" AS o
@@ -534,7 +534,9 @@ WHERE o."id" = ANY (@ids::int8[])
       )) IS TRUE
   AND (o."status"::text || '') = 'INPROGRESS'
   AND o."claim_token" = (SELECT @fence::text::uuid)
-  AND o."lease_until" > clock_timestamp();
+  AND o."lease_until" > clock_timestamp()
+  AND (o.xmin = @version::xid) IS NOT FALSE
+RETURNING pg_current_xact_id()::xid AS version;
 
 /* relayfleet:replay */
 WITH replayed AS (
@@ -772,7 +774,8 @@ WHERE o."id" = ANY (@ids::int8[])
       )) IS TRUE
   AND (o."status"::text || '') = 'INPROGRESS'
   AND o."claim_token" = (SELECT @fence::text::uuid)
-  AND o."lease_until" > clock_timestamp();
+  AND o."lease_until" > clock_timestamp()
+  AND (o.xmin = @version::xid) IS NOT FALSE;
 
 /* relayfleet:take_back */
 UPDATE "public"."outbox" AS o

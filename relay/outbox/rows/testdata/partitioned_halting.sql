@@ -322,7 +322,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
 FROM (SELECT f.id, f.partition_key FROM keyless_locked AS f UNION ALL SELECT k.id, k.partition_key FROM keyed AS k) AS c
 WHERE o."id" = c.id AND o."event_id" = c.partition_key
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT CASE WHEN count(*) = 25 AND NOT (SELECT congested FROM congestion)
                        THEN max(p.due) ELSE statement_timestamp() END FROM page AS p) AS watermark,
           COALESCE((SELECT jsonb_object_agg(w.id::text, true)
@@ -378,7 +378,7 @@ SET "generation" = COALESCE(o."generation", 0) + 1,
 FROM candidate AS c
 WHERE o."id" = c.id AND o."event_id" = c.partition_key
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           true AS reclaimed;
 

@@ -36,7 +36,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
     "claim_token" = (SELECT @token::text::uuid)
 WHERE o."id" = ANY (ARRAY(SELECT c.id FROM candidate AS c))
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           COALESCE((SELECT jsonb_object_agg(w.id::text, true) FROM candidate AS w WHERE w.reclaimed)
                    ? o."id"::text, false) AS reclaimed,

@@ -256,7 +256,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
     "claim_token" = (SELECT @token::text::uuid)
 WHERE o."id" = ANY (ARRAY(SELECT f.id FROM keyless_locked AS f UNION ALL SELECT k.id FROM keyed AS k))
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT CASE WHEN count(*) = 25 AND NOT (SELECT congested FROM congestion)
                        THEN max(p.due) ELSE statement_timestamp() END FROM page AS p) AS watermark,
           COALESCE((SELECT jsonb_object_agg(w.id::text, true)
@@ -308,7 +308,7 @@ SET "generation" = COALESCE(o."generation", 0) + 1,
 FROM candidate AS c
 WHERE o."id" = c.id
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           true AS reclaimed;
 

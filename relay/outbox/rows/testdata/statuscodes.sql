@@ -142,7 +142,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
     "claim_token" = (SELECT @token::text::uuid)
 WHERE o."id" = ANY (ARRAY(SELECT c.id FROM candidate AS c))
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(pg_column_size(o."payload"), 0) AS bytes, NULL::text AS partition,
+          COALESCE(pg_column_size(o."payload"), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           COALESCE((SELECT jsonb_object_agg(w.id::text, true) FROM candidate AS w WHERE w.reclaimed)
                    ? o."id"::text, false) AS reclaimed;
@@ -191,7 +191,7 @@ SET "generation" = COALESCE(o."generation", 0) + 1,
 FROM candidate AS c
 WHERE o."id" = c.id
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(pg_column_size(o."payload"), 0) AS bytes, NULL::text AS partition,
+          COALESCE(pg_column_size(o."payload"), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           true AS reclaimed;
 
@@ -429,7 +429,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
 FROM candidate AS c
 WHERE o."id" = c.id
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(pg_column_size(o."payload"), 0) AS bytes, NULL::text AS partition;
+          COALESCE(pg_column_size(o."payload"), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version;
 
 /* relayfleet:release */
 UPDATE ONLY "public"."notification_outbox" AS o
@@ -483,7 +483,9 @@ WHERE o."id" = ANY (@ids::int8[])
       )) IS TRUE
   AND (o."send_status"::text || '') = '1'
   AND o."claim_token" = (SELECT @fence::text::uuid)
-  AND o."lease_until" > clock_timestamp();
+  AND o."lease_until" > clock_timestamp()
+  AND (o.xmin = @version::xid) IS NOT FALSE
+RETURNING pg_current_xact_id()::xid AS version;
 
 /* relayfleet:replay */
 WITH replayed AS (
@@ -683,7 +685,8 @@ WHERE o."id" = ANY (@ids::int8[])
       )) IS TRUE
   AND (o."send_status"::text || '') = '1'
   AND o."claim_token" = (SELECT @fence::text::uuid)
-  AND o."lease_until" > clock_timestamp();
+  AND o."lease_until" > clock_timestamp()
+  AND (o.xmin = @version::xid) IS NOT FALSE;
 
 /* relayfleet:take_back */
 UPDATE ONLY "public"."notification_outbox" AS o

@@ -142,7 +142,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
     "claim_token" = (SELECT @token::text::text)
 WHERE o."event_id" = ANY (ARRAY(SELECT c.id FROM candidate AS c))
 RETURNING o."event_id" AS id, 0::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"::text), 0) AS bytes, NULL::text AS partition,
+          COALESCE(octet_length(o."payload"::text), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           COALESCE((SELECT jsonb_object_agg(w.id::text, true) FROM candidate AS w WHERE w.reclaimed)
                    ? o."event_id"::text, false) AS reclaimed;
@@ -191,7 +191,7 @@ SET
 FROM candidate AS c
 WHERE o."event_id" = c.id
 RETURNING o."event_id" AS id, 0::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"::text), 0) AS bytes, NULL::text AS partition,
+          COALESCE(octet_length(o."payload"::text), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           true AS reclaimed;
 
@@ -425,7 +425,7 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
 FROM candidate AS c
 WHERE o."event_id" = c.id
 RETURNING o."event_id" AS id, 0::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(octet_length(o."payload"::text), 0) AS bytes, NULL::text AS partition;
+          COALESCE(octet_length(o."payload"::text), 0) AS bytes, NULL::text AS partition, pg_current_xact_id()::xid AS version;
 
 /* relayfleet:release */
 UPDATE ONLY "public"."delivery_outbox" AS o
@@ -469,7 +469,9 @@ SET "lease_until" = clock_timestamp() + @lease::interval
 WHERE o."event_id" = ANY (@ids::text[])
   AND (o."status"::text || '') = 'PENDING'
   AND o."claim_token" = (SELECT @fence::text::text)
-  AND o."lease_until" > clock_timestamp();
+  AND o."lease_until" > clock_timestamp()
+  AND (o.xmin = @version::xid) IS NOT FALSE
+RETURNING pg_current_xact_id()::xid AS version;
 
 /* relayfleet:replay */
 WITH replayed AS (
@@ -648,7 +650,8 @@ SET "status" = 'SENT', "lease_until" = NULL, "next_attempt_at" = statement_times
 WHERE o."event_id" = ANY (@ids::text[])
   AND (o."status"::text || '') = 'PENDING'
   AND o."claim_token" = (SELECT @fence::text::text)
-  AND o."lease_until" > clock_timestamp();
+  AND o."lease_until" > clock_timestamp()
+  AND (o.xmin = @version::xid) IS NOT FALSE;
 
 /* relayfleet:take_back */
 UPDATE ONLY "public"."delivery_outbox" AS o

@@ -148,6 +148,13 @@ func (c *Cursor) SetDueFrom(before *View, shard int64, from time.Time) {
 	}
 }
 
+// RescanRetries makes the next scan for a shard's due retries start at the beginning.
+func (c *Cursor) RescanRetries(shard int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.state.shards[shard].dueFrom = time.Time{}
+}
+
 // RescanForKey makes the next scan of a key's shard start where the key's delayed and FAILED rows
 // did, because the user may have queued one of them again.
 func (c *Cursor) RescanForKey(key int64) {

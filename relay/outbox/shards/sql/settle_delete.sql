@@ -1,11 +1,10 @@
--- Deletes published rows by their primary key. It skips locked rows, which the relay remembers and
--- deletes later. It has no WITH, which PostgreSQL refuses on a table with a DO ALSO rule.
+-- Deletes the published rows that settle_lock.sql has locked, by their primary key. It has no WITH,
+-- which PostgreSQL refuses on a table with a DO ALSO rule.
 /* relayfleet:settle_delete */
 DELETE FROM {{.Table}} AS o
 USING (
-    SELECT c.*
-    {{template "fromPublishedRows" .}}
+    {{template "lockedRows" .}}
       AND NOT {{template "isReferenced" .}}
-    FOR UPDATE OF o SKIP LOCKED
+    OFFSET 0
 ) AS c
 WHERE {{template "hasPrimaryKeyOfC" .}};

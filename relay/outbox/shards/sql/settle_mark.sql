@@ -1,13 +1,10 @@
--- Marks published rows as sent that stay in the table, either for their retention or because a
--- foreign key, trigger or policy prevents their deletion.
--- After settle_delete.sql it asks for the same row lock as that statement, and so skips the same
--- locked rows. The relay deletes those later instead of marking them.
+-- Marks the rows of settle_lock.sql as sent if they stay in the table, either for their retention
+-- or because a foreign key, trigger or policy prevents their deletion.
 /* relayfleet:settle_mark */
 WITH locked AS MATERIALIZED (
-    SELECT c.*
-    {{template "fromPublishedRows" .}}
-    FOR {{if .KeepsRows}}NO KEY {{end}}UPDATE OF o SKIP LOCKED
+    {{template "lockedRows" .}}
 )
 UPDATE {{.Table}} AS o SET {{.SentAt}} = {{.SentStamp}}
 FROM locked AS c
-WHERE {{template "hasPrimaryKeyOfC" .}};
+WHERE {{template "hasPrimaryKeyOfC" .}}
+  AND CASE WHEN o.{{.IsUnsent}} THEN true END;

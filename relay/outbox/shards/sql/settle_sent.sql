@@ -4,5 +4,5 @@
 {{if .KeepsRows}}UPDATE {{.Table}} AS o SET {{.SentAt}} = {{.SentStamp}}
 WHERE {{template "unchangedRows" .}}{{else}}DELETE FROM {{.Table}} AS o
 WHERE {{template "unchangedRows" .}}
-  AND NOT {{template "isReferenced" .}}{{if or .EventIDIsReusable .ByKey}}
-  AND NOT {{template "mayDeleteSoftly" .}} AND NOT row_security_active({{.TableName}}::regclass){{end}}{{end}};
+  AND NOT {{template "isReferenced" .}}
+  AND NOT {{template "mayDeleteSoftly" .}}{{if or .EventIDIsReusable .ByKey}} AND NOT row_security_active({{.TableName}}::regclass){{end}}{{end}};

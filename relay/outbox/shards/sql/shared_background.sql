@@ -11,6 +11,11 @@
 (SELECT sum(pg_stat_get_xact_tuples_returned(i.indexrelid))::int8 FROM pg_index AS i WHERE i.indrelid = ANY ({{template "tableAndPartitions" .}}))
 {{- end}}
 
+-- The pages that this transaction has read in the table itself.
+{{define "tablePages" -}}
+(SELECT sum(pg_stat_get_xact_blocks_fetched(t))::int8 FROM unnest({{template "tableAndPartitions" .}}) AS t)
+{{- end}}
+
 -- What the CTEs "delayed" and "failed" of a statement have spent on dead rows: all their index
 -- work, minus that for the live rows. A live row takes one index entry, and at most a fiftieth of a
 -- page. The column work counts pages and entries, and the column entries only the latter.

@@ -27,6 +27,14 @@ FROM unnest(@ids::{{.IDType}}[], @partitions::text[], @events::text[], @versions
     JOIN {{.Table}} AS o ON {{template "hasPrimaryKeyOfC" .}}
 {{- end}}
 
+-- The primary keys of the rows that settle_lock.sql has locked in this transaction. IS TRUE makes
+-- PostgreSQL hash their ordinals.
+{{define "lockedRows" -}}
+SELECT c.id, c.partition
+    FROM unnest(@ids::{{.IDType}}[], @partitions::text[]) WITH ORDINALITY AS c (id, partition, ordinal)
+    WHERE (c.ordinal IN (SELECT unnest(NULLIF(current_setting('relayfleet.locked_rows', true), '')::int8[]))) IS TRUE
+{{- end}}
+
 {{define "hasEventOfC" -}}
 {{if .EventIDIsReusable}}{{template "hasVersionOfC" .}}{{else}}COALESCE(o.{{.EventID}}::text, '') = c.event{{end}}
 {{- end}}

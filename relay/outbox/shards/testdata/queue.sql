@@ -275,41 +275,33 @@ SELECT (CASE WHEN starts_with(@version::text, concat(t::oid, ' ', pg_relation_fi
              ELSE 'relayfleet rolls back on purpose: the table has changed, and the relay reads its definition again' END)::int4 AS assertion
 FROM to_regclass('"public"."outbox"') AS t;
 
--- Deletes published rows by their primary key. It skips locked rows, which the relay remembers and
--- deletes later. It has no WITH, which PostgreSQL refuses on a table with a DO ALSO rule.
+-- Deletes the published rows that settle_lock.sql has locked, by their primary key. It has no WITH,
+-- which PostgreSQL refuses on a table with a DO ALSO rule.
 /* relayfleet:settle_delete */
 DELETE FROM ONLY "public"."outbox" AS o
 USING (
-    SELECT c.*
-    FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
-        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
-    JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
-    WHERE CASE WHEN o."sent_at" IS NULL AND (o."failed_at" IS NULL OR COALESCE(o."last_error"::text = left('marked as FAILED on request, because of its topic', 500), false))
-               THEN COALESCE(o."event_id"::text, '') = c.event END
+    SELECT c.id, c.partition
+    FROM unnest(@ids::int8[], @partitions::text[]) WITH ORDINALITY AS c (id, partition, ordinal)
+    WHERE (c.ordinal IN (SELECT unnest(NULLIF(current_setting('relayfleet.locked_rows', true), '')::int8[]))) IS TRUE
       AND NOT EXISTS (
         SELECT FROM pg_trigger AS t JOIN pg_constraint AS f ON f.oid = t.tgconstraint AND f.confrelid = t.tgrelid
         WHERE t.tgrelid = ANY (ARRAY['"public"."outbox"'::regclass::oid]))
-    FOR UPDATE OF o SKIP LOCKED
+    OFFSET 0
 ) AS c
 WHERE o."id" = ANY (ARRAY[c.id]);
 
--- Marks published rows as sent that stay in the table, either for their retention or because a
--- foreign key, trigger or policy prevents their deletion.
--- After settle_delete.sql it asks for the same row lock as that statement, and so skips the same
--- locked rows. The relay deletes those later instead of marking them.
+-- Marks the rows of settle_lock.sql as sent if they stay in the table, either for their retention
+-- or because a foreign key, trigger or policy prevents their deletion.
 /* relayfleet:settle_mark */
 WITH locked AS MATERIALIZED (
-    SELECT c.*
-    FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
-        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
-    JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
-    WHERE CASE WHEN o."sent_at" IS NULL AND (o."failed_at" IS NULL OR COALESCE(o."last_error"::text = left('marked as FAILED on request, because of its topic', 500), false))
-               THEN COALESCE(o."event_id"::text, '') = c.event END
-    FOR UPDATE OF o SKIP LOCKED
+    SELECT c.id, c.partition
+    FROM unnest(@ids::int8[], @partitions::text[]) WITH ORDINALITY AS c (id, partition, ordinal)
+    WHERE (c.ordinal IN (SELECT unnest(NULLIF(current_setting('relayfleet.locked_rows', true), '')::int8[]))) IS TRUE
 )
 UPDATE ONLY "public"."outbox" AS o SET "sent_at" = statement_timestamp()
 FROM locked AS c
-WHERE o."id" = ANY (ARRAY[c.id]);
+WHERE o."id" = ANY (ARRAY[c.id])
+  AND CASE WHEN o."sent_at" IS NULL THEN true END;
 
 -- The published rows that are neither deleted nor marked. The relay must not publish them again.
 /* relayfleet:settle_remaining */
@@ -343,6 +335,32 @@ FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[]
     WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
                THEN COALESCE(o."event_id"::text, '') = c.event END
       AND o.xmin = c.version;
+
+-- Locks the published rows that settle_delete.sql and settle_mark.sql then remove, and leaves their
+-- ordinals in a setting of the transaction. It skips locked rows, which the relay remembers and
+-- removes later. Such a lock may end at any moment, so only this statement decides which rows go.
+-- It also returns the rows that someone has changed since the claim, other than by mark_failed.sql.
+/* relayfleet:settle_lock */
+WITH locked AS MATERIALIZED (
+    SELECT c.ordinal, o.xmin <> c.version AND NOT COALESCE(o."last_error"::text = left('marked as FAILED on request, because of its topic', 500), false) AS is_changed
+    FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
+        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
+    JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
+    WHERE CASE WHEN o."sent_at" IS NULL AND (o."failed_at" IS NULL OR COALESCE(o."last_error"::text = left('marked as FAILED on request, because of its topic', 500), false))
+               THEN COALESCE(o."event_id"::text, '') = c.event END
+    FOR UPDATE OF o SKIP LOCKED
+)
+SELECT set_config('relayfleet.locked_rows', ARRAY(SELECT ordinal FROM locked)::text, true)::int8[] AS locked,
+       ARRAY(SELECT ordinal FROM locked WHERE is_changed) AS changed;
+
+-- Counts the claimed rows that are still in the table and not marked as sent, whatever else has
+-- changed in them. It runs only after a settle has missed rows, to tell whether those have vanished.
+/* relayfleet:settle_unsent */
+SELECT count(*)
+FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
+        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
+    JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
+    WHERE CASE WHEN o."sent_at" IS NULL THEN true END;
 
 -- Schedules retries, with @delays in microseconds, or marks rows as FAILED. The comparison of
 -- attempts makes it safe to repeat.
@@ -500,7 +518,7 @@ SELECT key_hash FROM keys WHERE nth > 0;
 -- Returns for each shard whether it has a retry that is due before the next survey (within 6 s),
 -- whether that retry is due already, and the due time at which the shard's next scan may start.
 -- That time is at least two seconds in the past, so that the scan still finds the rows of a replay
--- that has not committed yet. delayed_heads.sql finds the rows of a replay that takes longer.
+-- that has not committed yet. search_retries.sql finds any row that is due before that time.
 /* relayfleet:due_shards */
 SELECT s.shard, d.due IS NOT NULL AS has_retry, (d.due <= statement_timestamp()) IS TRUE AS is_due,
        NULLIF(GREATEST(LEAST(d.due::timestamptz, statement_timestamp() - interval '2 s'), 'epoch'), 'epoch') AS due_from
@@ -818,6 +836,35 @@ CROSS JOIN LATERAL (
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1
 ) AS h;
+
+-- Reads the delayed rows of one shard from the beginning, and says whether the positions hide one:
+-- from the scans for due retries, or from the lookups by key. Only the latter find a blocked row.
+-- It also returns what it has read: the pages and entries of indexes, and the pages of the table.
+/* relayfleet:search_retries */
+WITH before AS MATERIALIZED (
+    SELECT (SELECT sum(pg_stat_get_xact_blocks_fetched(i.indexrelid) + pg_stat_get_xact_tuples_returned(i.indexrelid))::int8
+     FROM pg_index AS i WHERE i.indrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) AS work,
+           (SELECT sum(pg_stat_get_xact_blocks_fetched(t))::int8 FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) AS pages
+), found AS MATERIALIZED (
+    SELECT before.*, (
+        SELECT ARRAY[bool_or(k.due < @due_from::timestamptz),
+                     bool_or(k.number < LEAST(@unlisted_from::int8, (@listed_firsts::int8[])[array_position(@listed_keys::int8[], k.key_hash)]))]
+        FROM (
+            SELECT d.key_hash, min(d.number) AS number, min(d.due) AS due FROM (
+                SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o."id"::int8 AS number, o."next_attempt_at" AS due
+                FROM ONLY "public"."outbox" AS o
+                WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+                  AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[@shard::int8])
+                  AND o."id" <> ALL (@pending_removal::int8[])
+                ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at") AS d
+            GROUP BY d.key_hash) AS k) AS is_hidden
+    FROM before
+)
+SELECT found.is_hidden[1] IS TRUE AS is_below_due_from, found.is_hidden[2] IS TRUE AS is_below_key_position,
+       (SELECT sum(pg_stat_get_xact_blocks_fetched(i.indexrelid) + pg_stat_get_xact_tuples_returned(i.indexrelid))::int8
+     FROM pg_index AS i WHERE i.indrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) - found.work AS index_work,
+       (SELECT sum(pg_stat_get_xact_blocks_fetched(t))::int8 FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) - found.pages AS table_pages
+FROM found;
 
 -- Lists the first delayed or FAILED row of each key, with one index lookup per key however many
 -- rows it has. It reads the keys that were listed before. With @is_complete it also finds all other
