@@ -24,6 +24,7 @@ func (r *Relay) jobs() []job.Job {
 	return []job.Job{
 		r.reloadCredentials, r.checkSchema, r.auditProgress, r.watchJournal,
 		r.watchBroker, r.watchKafkaCluster, r.watchRegistry, r.watchKeySubjects, r.watchStalls, r.connectSpare,
+		r.connectOneWorker,
 	}
 }
 
@@ -221,6 +222,18 @@ func (r *Relay) connectSpare(ctx context.Context) {
 			}
 		}
 		_ = job.Sleep(ctx, watchBrokerEvery)
+	}
+}
+
+// connectOneWorker keeps a worker of an idle relay connected to Kafka, so that the relay can still
+// publish if the broker begins to refuse new connections. It leaves it to the broker's circuit
+// breaker to report failures.
+func (r *Relay) connectOneWorker(ctx context.Context) {
+	for job.Sleep(ctx, time.Second) == nil {
+		if r.BrokerAvailable() {
+			_ = publish.ConnectOne(ctx, r.producers[:r.workers()])
+			_ = job.Sleep(ctx, watchBrokerEvery) // The loop notices the end of ctx.
+		}
 	}
 }
 

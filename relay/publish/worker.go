@@ -82,11 +82,18 @@ func (w *Worker) choose(ctx context.Context, deadline *event.Deadline) *Producer
 }
 
 // firstConnected returns the first producer that has a session, or the worker's own if none has.
-func (w *Worker) firstConnected() *Producer {
-	if i := slices.IndexFunc(w.all, func(p *Producer) bool { return p.isConnected.Load() }); i >= 0 {
-		return w.all[i]
+func (w *Worker) firstConnected() *Producer { return firstConnectedOr(w.own, w.all) }
+
+func firstConnectedOr(fallback *Producer, all []*Producer) *Producer {
+	if i := slices.IndexFunc(all, func(p *Producer) bool { return p.isConnected.Load() }); i >= 0 {
+		return all[i]
 	}
-	return w.own
+	return fallback
+}
+
+// ConnectOne makes sure that one of the producers has connections, which workers can borrow.
+func ConnectOne(ctx context.Context, all []*Producer) error {
+	return firstConnectedOr(all[0], all).Connect(ctx)
 }
 
 // logIn opens the session ahead of a batch. It has no shorter timeout than the batch's deadline: a
