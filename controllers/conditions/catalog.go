@@ -218,6 +218,12 @@ var Catalog = []Condition{
 			{ReasonProgressing, "True", "No eligible row is waiting, or the backlog is draining.", ""},
 			{ReasonNotReported, "Unknown", "No relay has reported a result yet, or the relay image is too old to probe.", "See [BacklogKnown](#backlogknown)."},
 			{ReasonSuspended, "Unknown", "`spec.suspend` is true.", ""},
+			{
+				ReasonTopicUnavailable, "False",
+				"An eligible row has been waiting for 30 s while the partitions in the message do not accept records. " +
+					"With ExactlyOnce, they can [hold back other keys](messages.md#a-partition-or-a-topic-is-out).",
+				"Give the partitions a leader and enough replicas in sync.",
+			},
 			{ReasonCauseUnknown, "False", "An eligible row has been waiting for 30 s for no known reason.", "Look for locked rows, a slow broker and errors in the relays' logs."},
 		}, reasonsOf(problem.Publishing.Rows())...),
 	},

@@ -47,6 +47,38 @@ func TestStatusNamesThePartitionsOfAllRelaysAndHoldsTheSize(t *testing.T) {
 	require.Equal(t, scaling.Available, sampleOf(scopeWith(o, busy)).Broker, "a burst on the working partitions")
 }
 
+func TestPublishingNamesThePartitionsThatHoldEventsBack(t *testing.T) {
+	t.Parallel()
+	saying := func(code, cause problem.Code, partitions ...int32) report.Report {
+		return reporting(func(r *report.Report) {
+			r.Publishing = report.Publishing{Code: code, Cause: cause}
+			if partitions != nil {
+				r.RefusingTopics = []report.RefusingTopic{{Name: "orders.events", Code: problem.BrokerFailed, Partitions: partitions}}
+			}
+		})
+	}
+	const named = `topic "orders.events" refuses records in partitions 2, 5; with ExactlyOnce`
+	owner, spare := saying(problem.RowsNotServed, problem.TopicUnavailable, 2, 5), saying(problem.RowsNotServed, problem.CauseUnknown)
+	recovered := saying(problem.RowsNotServed, problem.TopicUnavailable)
+	for name, tc := range map[string]struct {
+		relays          []report.Report
+		reason, message string
+	}{
+		"an owner and a spare":   {[]report.Report{spare, owner}, "TopicUnavailable", named},
+		"a spare with a finding": {[]report.Report{saying(problem.RowsNotServed, problem.OldSnapshot), owner}, "TopicUnavailable", named},
+		"a restarted owner":      {[]report.Report{spare, saying(problem.Unchecked, "", 2, 5)}, "TopicUnavailable", named},
+		"just recovered":         {[]report.Report{recovered}, "TopicUnavailable", "have refused"},
+		"no partition is out":    {[]report.Report{spare}, "CauseUnknown", "unknown"},
+		"another symptom":        {[]report.Report{saying(problem.ShardWithoutOwner, problem.CauseUnknown, 2)}, "ShardWithoutOwner", "lock"},
+	} {
+		o := outbox()
+		o.Spec.Delivery = v1alpha1.DeliveryExactlyOnce
+		c := meta.FindStatusCondition(scopeWith(o, tc.relays...).status(o.Status).Conditions, v1alpha1.ConditionPublishing)
+		require.Equal(t, "False "+tc.reason, string(c.Status)+" "+c.Reason, name)
+		require.Contains(t, c.Message, tc.message, name)
+	}
+}
+
 func TestWrongTopicIsAWarningWhileOtherTopicsFlow(t *testing.T) {
 	t.Parallel()
 	var status v1alpha1.OutboxRelayStatus

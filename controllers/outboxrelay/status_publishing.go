@@ -18,9 +18,12 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionPublishing, value, reason, message)
 	}
+	unavailable := s.observation.UnavailableTopics(s.relay.Spec.EffectiveTopic())
 	switch verdict := fleetVerdict(s.observation); {
 	case s.relay.Spec.Suspend:
 		set(metav1.ConditionUnknown, conditions.ReasonSuspended, "the fleet is suspended")
+	case waitsForTopics(verdict, unavailable):
+		set(metav1.ConditionFalse, conditions.ReasonTopicUnavailable, remedies.HeldBackByTopics(&s.relay.Spec, unavailable))
 	case verdict.IsNotPublishing():
 		reason, message := remedies.NotPublishing(&s.relay.Spec, verdict)
 		if verdict.Cause == problem.DestinationProtected {
@@ -32,6 +35,16 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 	default:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported an audit of its progress")
 	}
+}
+
+// waitsForTopics reports whether partitions or topics that are out explain the verdict. Only a
+// relay that sends to them knows of them, and after a restart it needs half a minute for a verdict.
+func waitsForTopics(verdict report.Publishing, unavailable []report.RefusingTopic) bool {
+	if verdict.Code != problem.RowsNotServed {
+		return false
+	}
+	isKnownToAnotherRelay := verdict.Cause == problem.CauseUnknown && len(unavailable) > 0
+	return verdict.Cause == problem.TopicUnavailable || isKnownToAnotherRelay
 }
 
 // verdictOrder puts a relay that cannot use the table behind one that sees the others publish.
@@ -59,7 +72,7 @@ func fleetVerdict(o backlog.Observation) report.Publishing {
 
 func vagueness(p report.Publishing) int {
 	switch _, isKnown := remedies.CauseOf(p); {
-	case isKnown:
+	case isKnown, p.Cause == problem.TopicUnavailable:
 		return 0
 	case p.Cause != problem.CauseUnknown:
 		return 1

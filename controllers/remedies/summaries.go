@@ -50,6 +50,16 @@ func RefusingTopics(topics []report.RefusingTopic) string {
 	return topicList(topics) + ": those events wait and other " + others + " continue; the relays' logs name every such topic and the broker's error"
 }
 
+// HeldBackByTopics is the message of the condition Publishing while events wait because partitions
+// or topics are out. topics is empty if they have just recovered.
+func HeldBackByTopics(spec *v1alpha1.OutboxRelaySpec, topics []report.RefusingTopic) string {
+	message := problem.Publishing.Row(problem.RowsNotServed).Message + ": " + cmp.Or(topicList(topics), "partitions have refused records")
+	if spec.Delivery == v1alpha1.DeliveryExactlyOnce {
+		message += "; with ExactlyOnce, a batch that may have been appended there holds back the other keys of its shards"
+	}
+	return message
+}
+
 // WrongTopics names the missing or forbidden topics of rows.
 func WrongTopics(topics []report.RefusingTopic, doOthersFlow bool) string {
 	if doOthersFlow {

@@ -37,6 +37,26 @@ var brokerMutations = []mutation{
 		test{publish, "TestEveryErrorOfAProduceResponse"},
 	},
 	{
+		"sequence numbers that the next batch takes from a chunk that was given up",
+		overlay.Change{File: publish + "/sequence.go", Old: `s.isEpochSpent = true`},
+		test{publish, "TestNumbersOfAGivenUpChunkGoToNoOtherEvent"},
+	},
+	{
+		"sequence numbers that a chunk passes on to its halves",
+		overlay.Change{File: publish + "/sequence.go", Old: `s.unacknowledged[target] = c`},
+		test{publish, "TestChangedChunkGetsNewNumbers"},
+	},
+	{
+		"sequence numbers of an id whose request may still arrive",
+		overlay.Change{File: publish + "/delivery.go", Old: `|| c.mayArriveLate`, New: `|| false`},
+		test{publish, "TestChunkThatMayArriveLateEndsItsProducerID"},
+	},
+	{
+		"sequence numbers that cost a login whenever a chunk is given up",
+		overlay.Change{File: publish + "/delivery.go", Old: `|| c.mayArriveLate`, New: `|| true`},
+		test{publish, "TestOutageCostsNoLoginsAndProducerIDs"},
+	},
+	{
 		"a producer id that goes into a cluster without a common topic",
 		overlay.Change{File: publish + "/producer_id.go", Old: `return isSame`, New: `return true`},
 		test{publish, "TestIdleProducerIDStaysInItsCluster"},
@@ -87,9 +107,19 @@ var brokerMutations = []mutation{
 		test{publish, "TestRefusedWorkerUsesAnOpenConnection"},
 	},
 	{
+		"a health check whose connections a worker borrows",
+		overlay.Change{File: "relay/relay.go", Old: `NewWorker(p, ofWorkers)`, New: `NewWorker(p, r.producers)`},
+		test{"relay", "TestHealthCheckWaitsForNoSend"},
+	},
+	{
 		"an outage of one topic that costs attempts by shard",
 		overlay.Change{File: "relay/outbox/shards/retries.go", Old: `append(uncounted, s.Uncounted)`, New: `append(uncounted, false)`},
 		test{"relay/outbox/shards", "TestConformance/plain table/an outage of a topic costs no attempt"},
+	},
+	{
+		"an outage of partitions that the audit does not give as the cause",
+		overlay.Change{File: "relay/audit/causes.go", Old: `c.partitions.hasFailedLately()`, New: `false`},
+		test{"relay/audit", "TestStoppedPublishingIsReportedWithItsCause"},
 	},
 	{
 		"throttling that goes unnoticed",

@@ -52,11 +52,16 @@ func tripped(d pipeline.Dependency, code problem.Code) pipeline.BreakerTripped {
 	return pipeline.BreakerTripped{Dependency: d, Cause: problem.Problem{Code: code}}
 }
 
+func refusing(code problem.Code) pipeline.TopicsRefusing {
+	return pipeline.TopicsRefusing{Topics: []pipeline.RefusingTopic{{Topic: "orders", Code: code, Partitions: []int32{2, 5}}}}
+}
+
 var (
-	stuck   = event.OldestRow{Shard: 7, Number: 1000}
-	claimed = pipeline.Claimed{Batch: event.Batch{Events: make([]event.Event, 1)}}
-	ok      = report.Publishing{Code: problem.OK}
-	unknown = report.Publishing{Code: problem.RowsNotServed, Cause: problem.CauseUnknown}
+	heldBack = report.Publishing{Code: problem.RowsNotServed, Cause: problem.TopicUnavailable, Dependency: "broker"}
+	stuck    = event.OldestRow{Shard: 7, Number: 1000}
+	claimed  = pipeline.Claimed{Batch: event.Batch{Events: make([]event.Event, 1)}}
+	ok       = report.Publishing{Code: problem.OK}
+	unknown  = report.Publishing{Code: problem.RowsNotServed, Cause: problem.CauseUnknown}
 )
 
 func TestProgressCountsAsPublishing(t *testing.T) {
@@ -126,6 +131,15 @@ func TestStoppedPublishingIsReportedWithItsCause(t *testing.T) {
 			}
 			return heads(stuck)
 		}, report.Publishing{Code: problem.RowsNotServed, Cause: problem.StatementRefused, Dependency: "database"}},
+		"partitions that refuse records": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
+			notify(observe.NoticeOfFindings([]schema.Finding{{Code: problem.OldSnapshot}}))
+			notify(refusing(problem.BrokerFailed))
+			return heads(stuck)
+		}, heldBack},
+		"a missing topic, which holds back no shard": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
+			notify(refusing(problem.TopicMissing))
+			return heads(stuck)
+		}, unknown},
 		"a database outage": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			notify(tripped(pipeline.Database, problem.Unreachable))
 			return event.QueueSnapshot{}, errors.New("no connection")
@@ -173,4 +187,22 @@ func TestPublishingResumesWhenTheRowIsServed(t *testing.T) {
 		}
 		return heads()
 	}))
+}
+
+// The rows that an outage has held back are not served at the very moment that it ends.
+func TestPartitionsExplainAWaitUntilShortlyAfterTheirOutage(t *testing.T) {
+	const lastProbeOfOutage = 6
+	for servedAt, want := range map[int64][]report.Publishing{lastProbeOfOutage + 3: {heldBack, ok}, 20: {heldBack, unknown, ok}} {
+		require.Equal(t, want, verdicts(t, time.Hour, func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
+			switch {
+			case n == 1:
+				notify(refusing(problem.BrokerFailed))
+			case n == lastProbeOfOutage+1:
+				notify(pipeline.TopicsRefusing{})
+			case n >= servedAt:
+				return heads()
+			}
+			return heads(stuck)
+		}))
+	}
 }

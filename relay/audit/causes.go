@@ -22,6 +22,9 @@ type causes struct {
 	unsettled problem.Problem
 	registry  problem.Problem
 	journal   journalLocks
+	// partitions is like a circuit breaker that is tripped while partitions or topics are out. With
+	// ExactlyOnce, a batch that one of them may have appended holds back all keys of its shards.
+	partitions breaker
 }
 
 // breaker is the last known state of a circuit breaker. It keeps the cause after a reset, because a
@@ -60,6 +63,12 @@ func (c *causes) observe(notice pipeline.Notice) {
 		c.registry = n.Cause()
 	case pipeline.BreakerReset:
 		c.breakers[n.Dependency] = breaker{cause: c.breakers[n.Dependency].cause, resetAt: time.Now()}
+	case pipeline.TopicsRefusing:
+		if slices.ContainsFunc(n.Topics, isOutage) {
+			c.partitions = breaker{cause: problem.Problem{Code: problem.TopicUnavailable}}
+		} else if c.partitions.resetAt.IsZero() {
+			c.partitions.resetAt = time.Now()
+		}
 	case pipeline.Claimed:
 		c.hasClaimed = c.hasClaimed || len(n.Batch.Events) > 0
 	case pipeline.SettleFailed:
@@ -69,6 +78,11 @@ func (c *causes) observe(notice pipeline.Notice) {
 	case pipeline.SchemaChecked:
 		c.findings = n.Findings
 	}
+}
+
+// isOutage is false for a missing or forbidden topic, for which no journal entry waits.
+func isOutage(t pipeline.RefusingTopic) bool {
+	return t.Code != problem.TopicMissing && t.Code != problem.TopicForbidden
 }
 
 // current is OK, the code of a tripped breaker, or empty before the first check.
@@ -96,7 +110,7 @@ func (c *causes) takeHasClaimed() (hasClaimed bool) {
 
 // explain returns the verdict for a symptom with its most likely cause. It looks, in this order,
 // for a tripped circuit breaker, a locked journal, a breaker that was reset lately, a problem of
-// the schema registry, a failed settle, and a finding of the schema check.
+// the schema registry, a failed settle, partitions that are out, and a finding of the schema check.
 func (c *causes) explain(symptom problem.Code) report.Publishing {
 	if symptom == problem.RowsHidden {
 		return report.Publishing{Code: symptom, Cause: problem.RowSecurity}
@@ -119,6 +133,9 @@ func (c *causes) explain(symptom problem.Code) report.Publishing {
 	}
 	if symptom == problem.RowsNotServed && c.unsettled.Code != "" {
 		return report.Publishing{Code: symptom, Cause: c.unsettled.Code, Dependency: string(pipeline.Database), Details: c.unsettled.Details}
+	}
+	if symptom == problem.RowsNotServed && c.partitions.hasFailedLately() {
+		return report.Publishing{Code: symptom, Cause: problem.TopicUnavailable, Dependency: string(pipeline.Broker)}
 	}
 	for _, code := range explainingFindings[symptom] {
 		if slices.ContainsFunc(c.findings, func(f problem.Problem) bool { return f.Code == code && !isAboutJournal(f) }) {

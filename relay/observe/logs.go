@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -285,10 +286,19 @@ var notPublishingRemedies = map[problem.Code]string{
 	problem.RowsNotServed: "run `relayfleet schema check`, and look for locked rows, a slow broker and errors in the logs of all relays",
 }
 
+// logAudit logs each change of the audit's verdict. A relay without shards sends nothing and cannot
+// see what the broker refuses, so it refers to the other relays if it finds no cause.
 func logAudit(log *slog.Logger) pipeline.Observer {
+	var hasNoShards atomic.Bool
 	return func(notice pipeline.Notice) {
+		if n, ok := notice.(pipeline.ShardsCounted); ok {
+			hasNoShards.Store(n.Owned == 0)
+		}
 		switch n, ok := notice.(pipeline.Audited); {
 		case !ok:
+		case n.Code == problem.RowsNotServed && n.Cause == problem.CauseUnknown && hasNoShards.Load():
+			log.Error("publishing has stopped", "symptom", n.Code,
+				"remedy", "this relay has no shards: look for the cause in the logs of the others")
 		case n.IsNotPublishing() && len(problem.Sessions(n.Details)) > 0:
 			log.Error("publishing has stopped", "symptom", n.Code, "cause", n.Cause, "sessions", strings.Join(problem.Sessions(n.Details), ", "))
 		case n.IsNotPublishing() && n.Dependency != "":

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 func TestFindingIsLoggedOnce(t *testing.T) {
@@ -38,6 +39,16 @@ func TestRecoveryIsLoggedOnlyAfterFailure(t *testing.T) {
 	require.NotContains(t, text.String(), "recovered")
 	observe(pipeline.BreakerReset{Dependency: pipeline.Broker})
 	require.Contains(t, text.String(), `"dependency recovered" dependency=broker`)
+}
+
+func TestRelayWithoutShardsRefersToTheOthersForACause(t *testing.T) {
+	for owned, want := range map[int]string{0: "the logs of the others", 32: "cause=unknown"} {
+		var text bytes.Buffer
+		observe := logAudit(slog.New(slog.NewTextHandler(&text, nil)))
+		observe(pipeline.ShardsCounted{Owned: owned})
+		observe(pipeline.Audited{Publishing: report.Publishing{Code: problem.RowsNotServed, Cause: problem.CauseUnknown}})
+		require.Contains(t, text.String(), want)
+	}
 }
 
 func TestDebugLogFollowsABatchWithoutItsContent(t *testing.T) {

@@ -31,6 +31,10 @@ var (
 	})
 )
 
+// TopicUnavailable is the cause of RowsNotServed while partitions or topics refuse records. It has
+// no row, because its message names them, and a report lists them among its refusing topics.
+var TopicUnavailable Code = "TopicUnavailable"
+
 // The problems of notifications, which cost only latency.
 var (
 	NotHeard = define("NotHeard", Row{
