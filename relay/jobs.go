@@ -121,9 +121,8 @@ const (
 	lookTimeout = 3 * time.Second
 )
 
-// watchKafkaCluster reports what the producers learn about failing topics, the largest request size
-// and throttling. It sleeps while no topic fails and no broker throttles, until the producers
-// signal a change.
+// watchKafkaCluster reports what the producers learn about failing topics, the largest request size,
+// throttling and a second cluster. While all is well it sleeps until the producers signal a change.
 func (r *Relay) watchKafkaCluster(ctx context.Context) {
 	last := publish.ClusterSnapshot{IsSettled: true}
 	for ctx.Err() == nil {
@@ -135,6 +134,9 @@ func (r *Relay) watchKafkaCluster(ctx context.Context) {
 		}
 		state := r.kafkaCluster.Snapshot()
 		r.noticeKafkaCluster(last, state)
+		if state.IsDisputed {
+			r.stopInDispute(ctx)
+		}
 		r.lookForWorkingTopics(ctx, state)
 		last = state
 		_ = job.Sleep(ctx, watchLimitsEvery) // The loop notices the end of ctx.

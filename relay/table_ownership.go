@@ -48,6 +48,7 @@ func (r *Relay) keepTable(ctx context.Context) error {
 	status := r.destination.Status()
 	r.observe(pipeline.OwnershipChecked{Ownership: report.Ownership{
 		OtherFleet: r.otherFleet.name, Refusal: status.Refusal, CannotRecord: status.CannotRecord,
+		Cluster: status.Cluster, Disagreeing: r.disagreeingBrokers(),
 	}})
 	return err
 }
@@ -59,7 +60,7 @@ func (r *Relay) keepTable(ctx context.Context) error {
 func (r *Relay) confirmDestination(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, r.ownership.KeepEvery())
 	defer cancel()
-	if err := r.destination.Confirm(ctx); err != nil && postgres.Classify(err).Code == problem.DestinationProtected {
+	if err := r.destination.Confirm(ctx, r.approveMove); err != nil && postgres.Classify(err).Code == problem.DestinationProtected {
 		return err
 	}
 	return nil
@@ -85,7 +86,7 @@ func (r *Relay) recordLastEvents(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastRecordTimeout)
 	defer cancel()
-	_ = r.destination.Confirm(ctx) // The next relay that publishes records it.
+	_ = r.destination.Confirm(ctx, r.approveMove) // The next relay that publishes records it.
 }
 
 // lookForOtherFleet logs a warning when another fleet owns the table or waits for it. After an
@@ -137,6 +138,36 @@ func (r *Relay) learnCluster(ctx context.Context) error {
 		r.destination.SetClusterID(id)
 	}
 	return err
+}
+
+// stopInDispute fetches fresh metadata after a mismatch of cluster ids, and stops claims unless the
+// answers agree. A slow server can reveal a second cluster after the health check has passed.
+func (r *Relay) stopInDispute(ctx context.Context) {
+	if !r.BrokerAvailable() {
+		return // The circuit breaker's health check does the same.
+	}
+	if err := r.learnCluster(ctx); err != nil && ctx.Err() == nil && r.kafkaCluster.Snapshot().IsDisputed {
+		r.BrokerFailed(err)
+	}
+}
+
+func (r *Relay) disagreeingBrokers() *[2]report.BrokerAnswer {
+	pair := r.kafkaCluster.Snapshot().Disagreeing
+	if pair == nil {
+		return nil
+	}
+	return &[2]report.BrokerAnswer{report.BrokerAnswer(pair[0]), report.BrokerAnswer(pair[1])}
+}
+
+// approveMove lets the fleet move to another Kafka cluster once no bootstrap server contradicts it.
+// Otherwise each start could choose whichever of two clusters answers first.
+func (r *Relay) approveMove(ctx context.Context, from, to string) error {
+	if err := r.producers[r.workers()].ConfirmCluster(ctx, to); err != nil {
+		return err
+	}
+	r.log.Warn("fleet moves to another Kafka cluster", "cluster", to, "previous", from, "bootstrapServers", r.settings.Kafka.BootstrapServers,
+		"remedy", "none is needed if you meant that; otherwise stop the fleet, and check where kafka.bootstrapServers lead")
+	return nil
 }
 
 // admitCluster checks that the record of the destination allows the Kafka cluster with this id. A

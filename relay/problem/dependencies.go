@@ -324,10 +324,14 @@ var (
 	})
 	BrokerFailed = define("BrokerFailed", Row{
 		Dependency: Broker, Recovery: Outage,
-		Message:  "{brokers} rejects requests: see the logs of the relays and of the broker",
-		Variants: []Variant{{DetailClock, "{brokers} rejects records for {topic}: " + RefusedTimestamp}},
-		Meaning:  "The broker rejects requests for every topic in use.",
-		Action:   "Look in the logs of the relays and the broker for too few in-sync replicas, a full disk or a missing leader.",
+		Message: "{brokers} rejects requests: see the logs of the relays and of the broker",
+		Variants: []Variant{
+			{DetailClock, "{brokers} rejects records for {topic}: " + RefusedTimestamp},
+			{DetailTwoClusters, "brokers of two Kafka clusters answer behind {brokers}: " +
+				"correct spec.kafka.bootstrapServers, the addresses behind their names, or the advertised listeners; the logs name both clusters"},
+		},
+		Meaning: "The broker rejects requests for every topic in use, or the addresses lead to [two clusters](../guides/brokers.md#one-cluster).",
+		Action:  "Look in the logs of the relays and the broker for too few in-sync replicas, a full disk or a missing leader.",
 	})
 )
 

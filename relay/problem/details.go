@@ -37,6 +37,9 @@ const (
 	DetailConstraint = "constraint"
 	// DetailClock: the broker refuses the timestamps of records.
 	DetailClock = "clock"
+	// DetailTwoClusters marks a BrokerFailed whose addresses lead to two Kafka clusters. A code of its
+	// own would look like no check at all to an earlier operator.
+	DetailTwoClusters = "twoClusters"
 	// DetailDiskFull marks a DatabaseFailed whose cause is a full disk or a used-up quota.
 	DetailDiskFull = "diskFull"
 )

@@ -3,11 +3,14 @@ package publish
 import (
 	"sync"
 	"time"
+
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
-// ClusterState is what the producers of a relay have learned about the cluster: which topics refuse
-// records, how large a request may be, and how long brokers have throttled them.
+// ClusterState is what the producers of a relay have learned about the cluster: its id and brokers,
+// which topics refuse records, how large a request may be, and how long brokers have throttled them.
 type ClusterState struct {
+	identity   wire.Cluster
 	topics     topicHealth
 	requests   requestLimit
 	throttling throttling
@@ -17,14 +20,16 @@ type ClusterState struct {
 // NewClusterState returns the state for the producers of one Config. maxBackoff is the longest wait
 // of the retry policy.
 func NewClusterState(fleetTopic string, maxBackoff time.Duration) *ClusterState {
-	return &ClusterState{
+	c := &ClusterState{
 		topics:  topicHealth{fleetTopic: fleetTopic, maxBackoff: maxBackoff, byName: map[string]*topicState{}},
 		changed: make(chan struct{}, 1),
 	}
+	c.identity.OnDispute = c.signal
+	return c
 }
 
-// Changed signals that a producer has met a failing topic, a limit on the size of requests, or
-// throttling.
+// Changed signals that a producer has met a failing topic, a limit on the size of requests,
+// throttling, or a broker of another cluster.
 func (c *ClusterState) Changed() <-chan struct{} { return c.changed }
 
 func (c *ClusterState) signal() {
@@ -45,6 +50,10 @@ type ClusterSnapshot struct {
 	RequestSize RequestSize
 	// Throttled is the total time so far in which any broker has throttled any producer.
 	Throttled time.Duration
+	// IsDisputed is set from a mismatch of cluster ids until fresh answers agree. Disagreeing has two
+	// fresh answers that do not, if there are any.
+	IsDisputed  bool
+	Disagreeing []wire.Answer
 	// IsSettled is set if the state cannot change until Changed signals, so that a caller need not
 	// poll.
 	IsSettled bool
@@ -56,7 +65,8 @@ func (c *ClusterState) Snapshot() ClusterSnapshot {
 	var hasFailures, isThrottled bool
 	s.FailingTopics, s.NoTopicWorks, hasFailures = c.topics.state()
 	s.Throttled, isThrottled = c.throttling.elapsed()
-	s.RequestSize, s.IsSettled = c.requests.measured(), !hasFailures && !isThrottled
+	s.Disagreeing, s.IsDisputed = c.identity.Dispute()
+	s.RequestSize, s.IsSettled = c.requests.measured(), !hasFailures && !isThrottled && !s.IsDisputed
 	return s
 }
 

@@ -134,9 +134,9 @@ func (p *Producer) deliver(ctx context.Context, owner *Producer, d *delivery, de
 	}
 }
 
-// Probe checks that the fleet's topic exists, its leaders are reachable and the broker issues
-// producer ids. A refusal of that topic is no error while another topic works. The error is a
-// *Problem or the cause of a cancellation.
+// Probe checks that the bootstrap servers are of one cluster, the fleet's topic exists, its leaders
+// are reachable and the broker issues producer ids. A refusal of that topic is no error while
+// another topic works. The error is a *Problem or the cause of a cancellation.
 func (p *Producer) Probe(ctx context.Context) error {
 	at, ok := ctx.Deadline()
 	if !ok {
@@ -187,6 +187,9 @@ func (p *Producer) probe(ctx context.Context, deadline *event.Deadline) error {
 	if err := p.open(ctx, deadline); err != nil {
 		return err
 	}
+	if err := p.session.client.CompareServers(ctx); err != nil {
+		return err
+	}
 	err := p.session.check(ctx, p.config.Topic)
 	if p.config.Topic == "" {
 		return err
@@ -206,10 +209,19 @@ func (p *Producer) probe(ctx context.Context, deadline *event.Deadline) error {
 // ClusterID returns the id of the Kafka cluster. The error is a *Problem.
 func (p *Producer) ClusterID(ctx context.Context) (id string, err error) {
 	err = p.withClient(ctx, "ask for the id of the cluster", func(ctx context.Context, c *wire.Client) (err error) {
+		if err := c.CompareServers(ctx); err != nil {
+			return err
+		}
 		id, err = c.ClusterID(ctx)
 		return err
 	})
 	return id, err
+}
+
+// ConfirmCluster returns nil if all bootstrap servers that answer, however slowly, are in the Kafka
+// cluster with this id. It does not wait for a running Publish or Probe.
+func (p *Producer) ConfirmCluster(ctx context.Context, id string) error {
+	return p.connector.ConfirmCluster(ctx, id)
 }
 
 // TopicSize returns the number of partitions and of replicas of the fleet's topic. The error is a

@@ -80,6 +80,9 @@ func (r *Reader) withClient(ctx context.Context, task string, request func(conte
 	defer cancel()
 	err := r.open(ctx, deadline)
 	if err == nil {
+		err = r.client.CompareServers(ctx)
+	}
+	if err == nil {
 		err = request(ctx)
 	}
 	if err != nil {

@@ -3,9 +3,10 @@ package report
 import (
 	"fmt"
 	"strings"
+	"time"
 )
 
-// Ownership is what a relay knows of the fleets that want its table.
+// Ownership is what a relay knows of the fleets that want its table, and of where its events go.
 type Ownership struct {
 	// OtherFleet is nil unless another fleet waits for the relay's table, or owns the table for which
 	// the relay waits. It is namespace/name, or empty for a fleet without a name.
@@ -14,6 +15,24 @@ type Ownership struct {
 	Refusal
 	// CannotRecord says that the fleet is protected and cannot record its destination.
 	CannotRecord bool `json:"cannotRecord,omitempty"`
+	// Cluster and Disagreeing are absent in reports of earlier versions.
+	Cluster Cluster `json:"cluster,omitzero"`
+	// Disagreeing has two answers while the brokers' addresses lead to two Kafka clusters.
+	Disagreeing *[2]BrokerAnswer `json:"disagreeing,omitempty"`
+}
+
+// Cluster is the Kafka cluster to which a relay may publish.
+type Cluster struct {
+	ID string `json:"id"`
+	// Previous and MovedAt describe the latest move to another cluster that this relay has seen.
+	Previous string    `json:"previous,omitempty"`
+	MovedAt  time.Time `json:"movedAt,omitzero"`
+}
+
+// BrokerAnswer is the cluster id that the broker at an address has named.
+type BrokerAnswer struct {
+	Address   string `json:"address"`
+	ClusterID string `json:"clusterID"`
 }
 
 // Destination is the destination that a fleet has recorded for its table.

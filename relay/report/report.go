@@ -298,10 +298,12 @@ func Encode(r Report) ([]byte, error) {
 		r.RefusingTopics = r.RefusingTopics[:n-1]
 		return Encode(r)
 	}
-	if len(data) > MaxBytes && r.Ownership != nil && r.Ownership.Refusing != nil { // The log has the record too.
-		r.Ownership = new(*r.Ownership)
-		r.Ownership.Refusal = Refusal{}
-		return Encode(r)
+	if o := r.Ownership; len(data) > MaxBytes && o != nil {
+		// The log has the record and the clusters too.
+		if short := (Ownership{OtherFleet: o.OtherFleet, CannotRecord: o.CannotRecord}); short != *o {
+			r.Ownership = &short
+			return Encode(r)
+		}
 	}
 	if len(data) > MaxBytes {
 		return nil, fmt.Errorf("encode report: %d bytes are more than %d", len(data), MaxBytes)

@@ -33,6 +33,8 @@
 //  6. No event goes to a cluster before Confirm has judged the record for that cluster's id. The
 //     publisher asks Allows for each connection, because an address can lead to another cluster
 //     without any failed health check.
+//  7. No fleet moves to another cluster unnoticed, or just because that cluster has answered first.
+//     Confirm has the relay approve each move, which waits for all bootstrap servers and logs it.
 //
 // During a rollout that changes the topic, previous and new relays each write their own
 // destination. Confirm repeats after ConfirmEvery, so the record ends up with the destination of

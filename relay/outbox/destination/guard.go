@@ -56,6 +56,8 @@ type Status struct {
 	// CannotRecord says that the fleet is protected, and that the table of destinations is missing or
 	// refuses the write.
 	CannotRecord bool
+	// Cluster is zero until Confirm has judged the record for a cluster with an id.
+	Cluster report.Cluster
 }
 
 // New does not connect.
@@ -101,7 +103,10 @@ func (g *Guard) Admit(ctx context.Context, related []outbox.Table) error {
 // Confirm is for a relay that owns the table. It judges the record again and brings it up to date,
 // with the errors of Admit. Confirm reads the database after each Admit, when the wanted record has
 // changed, and otherwise once in ConfirmEvery.
-func (g *Guard) Confirm(ctx context.Context) error {
+//
+// It calls approveMove once before events go to another Kafka cluster than the record or this relay
+// had. After an error from there it allows and writes nothing.
+func (g *Guard) Confirm(ctx context.Context, approveMove func(ctx context.Context, from, to string) error) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	wanted, knowsCluster := g.wanted()
@@ -114,6 +119,9 @@ func (g *Guard) Confirm(ctx context.Context) error {
 	}
 	found.records = found.of(g.related)
 	if err := g.judgeAll(found.records, wanted, knowsCluster); err != nil {
+		return err
+	}
+	if err := g.noteCluster(ctx, found.records, wanted.ClusterID, approveMove); err != nil {
 		return err
 	}
 	// A record may have passed only because this process wrote it (hasRecorded), and would refuse the
@@ -133,6 +141,28 @@ func (g *Guard) Confirm(ctx context.Context) error {
 	g.allowedCluster.Store(&wanted.ClusterID)
 	g.status.CannotRecord = isRefused && g.options.IsProtected()
 	g.confirmed, g.confirmedAt = wanted, time.Now()
+	return nil
+}
+
+// noteCluster keeps Status.Cluster up to date. A missing id on either side is no move.
+func (g *Guard) noteCluster(ctx context.Context, records []record, id string, approveMove func(context.Context, string, string) error) error {
+	if id == "" {
+		return nil
+	}
+	known := g.status.Cluster
+	previous := known.ID
+	if i := slices.IndexFunc(records, func(r record) bool { return r.ClusterID != "" && r.ClusterID != id }); i >= 0 {
+		previous = records[i].ClusterID
+	}
+	isApproved := known.ID == id && known.Previous == previous // The record could not be written yet.
+	if previous == "" || previous == id || isApproved {
+		g.status.Cluster.ID = id
+		return nil
+	}
+	if err := approveMove(ctx, previous, id); err != nil {
+		return err
+	}
+	g.status.Cluster = report.Cluster{ID: id, Previous: previous, MovedAt: time.Now()}
 	return nil
 }
 

@@ -8,7 +8,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
-	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -28,7 +27,7 @@ func (c *Client) refreshMetadata(topics ...string) error {
 	if len(c.sarama.Brokers()) > 1 { // Leave time to ask another broker after one has timed out.
 		timeLimit += c.config.RequestTimeout + ResponseMargin
 	}
-	for len(c.sarama.Brokers()) > 0 {
+	for c.isCurrent() && len(c.sarama.Brokers()) > 0 {
 		// sarama forgets each broker that fails, until a response names it again.
 		c.dialer.openOnly.Store(true)
 		err := c.sarama.RefreshMetadata(topics...)
@@ -37,43 +36,10 @@ func (c *Client) refreshMetadata(topics ...string) error {
 			return err
 		}
 	}
-	if len(c.config.BootstrapServers) == 1 {
-		return c.sarama.RefreshMetadata(topics...)
+	if err := c.bootstrap(); err != nil {
+		return err
 	}
-	var answer error
-	err := c.tryBootstrapServers(func(server string) error {
-		if err := c.sarama.RefreshBrokers([]string{server}); err != nil {
-			return err
-		}
-		err := c.sarama.RefreshMetadata(topics...)
-		if errors.Is(err, sarama.ErrOutOfBrokers) {
-			return err
-		}
-		answer = err
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("%w: %w", sarama.ErrOutOfBrokers, err)
-	}
-	return answer
-}
-
-// tryBootstrapServers calls try with the servers that answer, until it succeeds.
-func (c *Client) tryBootstrapServers(try func(server string) error) error {
-	var failures []error
-	for left := slices.Clone(c.config.BootstrapServers); len(left) > 0; {
-		server, err := c.dialer.firstToAnswer(left, func(d *dialer, server string) (net.Conn, error) { return d.open("tcp", server) })
-		if err != nil {
-			return errors.Join(append(failures, err)...)
-		}
-		err = try(server)
-		if err == nil {
-			return nil
-		}
-		failures = append(failures, err)
-		left = slices.DeleteFunc(left, func(other string) bool { return other == server })
-	}
-	return errors.Join(failures...)
+	return c.sarama.RefreshMetadata(topics...)
 }
 
 // shuffledBrokers returns the brokers in random order, except that those which have timed out since
@@ -101,21 +67,42 @@ type endpoint struct {
 	name string
 }
 
-// locate resolves the server's name. Of several addresses it takes the first that answers.
-func (d *dialer) locate(ctx context.Context, network, server string) (endpoint, error) {
+// resolve returns all addresses of a server.
+func (d *dialer) resolve(ctx context.Context, network, server string) ([]endpoint, error) {
 	host, port, err := net.SplitHostPort(server)
-	var addresses []string
+	var ips []string
 	if err == nil {
-		addresses, err = d.lookUp(ctx, host)
+		ips, err = d.lookUp(ctx, host)
 	}
 	if err != nil {
-		return endpoint{}, &net.OpError{Op: "dial", Net: network, Err: err}
+		return nil, &net.OpError{Op: "dial", Net: network, Err: err}
 	}
-	for i, ip := range addresses {
-		addresses[i] = net.JoinHostPort(ip, port)
+	endpoints := make([]endpoint, len(ips))
+	for i, ip := range ips {
+		at := net.JoinHostPort(ip, port)
+		endpoints[i] = endpoint{server, at, at}
 	}
-	if len(addresses) == 1 {
-		return endpoint{server, addresses[0], server}, nil
+	if len(endpoints) == 1 {
+		endpoints[0].name = server
+	}
+	return endpoints, nil
+}
+
+// locate resolves the server's name. Of several addresses it takes the first that answers.
+func (d *dialer) locate(ctx context.Context, network, server string) (endpoint, error) {
+	if d.pinned != nil {
+		return *d.pinned, nil
+	}
+	endpoints, err := d.resolve(ctx, network, server)
+	if err != nil {
+		return endpoint{}, err
+	}
+	if len(endpoints) == 1 {
+		return endpoints[0], nil
+	}
+	addresses := make([]string, len(endpoints))
+	for i, at := range endpoints {
+		addresses[i] = at.resolved
 	}
 	//nolint:contextcheck // Each ping has its own timeout, so that it can find a silent address later.
 	found, err := d.firstToAnswer(addresses, func(d *dialer, at string) (net.Conn, error) {
@@ -123,6 +110,8 @@ func (d *dialer) locate(ctx context.Context, network, server string) (endpoint, 
 	})
 	return endpoint{server, found, found}, err
 }
+
+func openServer(d *dialer, server string) (net.Conn, error) { return d.open("tcp", server) }
 
 // firstToAnswer pings the addresses concurrently and returns the first that answers. One that has
 // worked before gets a head start. If there is only one address, it is returned without a ping.
@@ -168,14 +157,19 @@ func (d *dialer) firstToAnswer(addresses []string, open func(*dialer, string) (n
 // apiVersionsRequest is version 0 of the one request that needs no login, without a client id.
 const apiVersionsRequest = "\x00\x00\x00\x0a" + "\x00\x12\x00\x00" + "\x00\x00\x00\x00" + "\xff\xff"
 
-// ping checks that an address answers an ApiVersions request. It uses a connection of its own,
-// because a broker accepts that request only once before a login, and sarama sends it too. It also
-// has its own dialer, so that it can run into its timeout and record the address as silent even
-// after the client has closed.
-func (d *dialer) ping(at string, open func(*dialer, string) (net.Conn, error)) error {
+// detached returns a dialer for one connection that may outlast its client, so that it can run into
+// its timeout and record the address as silent.
+func (d *dialer) detached() *dialer {
 	own := newDialer(d.timeout, d.tls, new(throttles))
-	own.history, own.lookUp = d.history, d.lookUp
+	own.spacing, own.history, own.lookUp = d.spacing, d.history, d.lookUp
 	own.setDeadline(event.NewDeadline(time.Now().Add(3*d.timeout + headStart)))
+	return own
+}
+
+// ping checks that an address answers an ApiVersions request. It uses a connection of its own,
+// because a broker accepts that request only once before a login, and sarama sends it too.
+func (d *dialer) ping(at string, open func(*dialer, string) (net.Conn, error)) error {
+	own := d.detached()
 	defer own.close()
 	conn, err := open(own, at)
 	if err != nil {

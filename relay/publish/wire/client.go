@@ -1,10 +1,12 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -32,6 +34,11 @@ type Config struct {
 	OnThrottle func(end time.Time)
 	// Log is told of silent addresses.
 	Log *slog.Logger
+	// Cluster is shared by all clients of a relay or command.
+	Cluster *Cluster
+
+	// lookUp replaces the system's resolver in tests.
+	lookUp func(ctx context.Context, host string) ([]string, error)
 }
 
 // ResponseMargin is added to read timeouts, so that the broker's own timeout error arrives first.
@@ -98,9 +105,10 @@ func (c *Connector) Open(ctx context.Context, deadline *event.Deadline) (*Client
 }
 
 // CanReuse reports whether a client can serve another batch. It is false after the credentials have
-// changed, or a broker has closed a connection. No request may be in flight.
+// changed, a broker has closed a connection, or cluster ids have differed. No request may be in
+// flight.
 func (c *Connector) CanReuse(client *Client) bool {
-	return !c.credentials.isStale(client.login) && !client.dialer.hasClosedConnection()
+	return client.isCurrent() && !c.credentials.isStale(client.login) && !client.dialer.hasClosedConnection()
 }
 
 // Close waits, for at most RequestTimeout, until the goroutines of the closed clients have ended.
@@ -132,11 +140,32 @@ type Client struct {
 	topics map[string]*Topic
 	// limitsUnavailable is set once DescribeConfigs has failed.
 	limitsUnavailable bool
+
+	// The remaining fields are also written by calls that have been abandoned. source is the server
+	// from which the client has bootstrapped, in that generation of the Cluster.
+	source     atomic.Pointer[Answer]
+	generation atomic.Int64
+	// loginTime is the time.Duration that source took to answer on a new connection.
+	loginTime atomic.Int64
+	// isSeeded is set once sarama may know other servers than the configured ones.
+	isSeeded atomic.Bool
+	// verified has, for each *sarama.Broker, the ConnectionNumber of its last connection that was found
+	// to lead to the cluster of source.
+	verified sync.Map
+}
+
+func (c Config) dialerFor(l *login, t *throttles) *dialer {
+	d := newDialer(c.RequestTimeout, l.tls, t)
+	d.spacing, d.history = l.spacing, address.HistoryOf(c.BootstrapServers, c.Log)
+	if c.lookUp != nil {
+		d.lookUp = c.lookUp
+	}
+	return d
 }
 
 func newClient(c Config, l *login, t *throttles, background *sync.WaitGroup) (*Client, error) {
-	d := newDialer(c.RequestTimeout, l.tls, t)
-	d.spacing, d.history = l.spacing, address.HistoryOf(c.BootstrapServers, c.Log)
+	c.Cluster = cmp.Or(c.Cluster, new(Cluster))
+	d := c.dialerFor(l, t)
 	client, err := sarama.NewClient(c.BootstrapServers, c.forSarama(d, l))
 	if err != nil {
 		return nil, err
@@ -144,7 +173,10 @@ func newClient(c Config, l *login, t *throttles, background *sync.WaitGroup) (*C
 	// NewClient lowers the version to 1.0 for Event Hubs host names, and sarama then
 	// refuses the request versions that it has negotiated with the service.
 	client.Config().Version = kafkaVersion
-	return &Client{config: c, login: l, dialer: d, sarama: client, background: background, topics: map[string]*Topic{}}, nil
+	opened := &Client{config: c, login: l, dialer: d, sarama: client, background: background, topics: map[string]*Topic{}}
+	opened.source.Store(new(Answer))
+	opened.generation.Store(noGeneration)
+	return opened, nil
 }
 
 // SetDeadline replaces the time after which the client neither dials nor writes.

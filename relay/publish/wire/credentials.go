@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/IBM/sarama"
-
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
@@ -133,7 +131,9 @@ func (c *Credentials) test(ctx context.Context, l *login) error {
 	defer client.Close()
 	at, _ := ctx.Deadline()
 	client.SetDeadline(event.NewDeadline(at))
-	_, err = await(ctx, client, func() (struct{}, error) { return struct{}{}, client.tryBootstrapServers(client.probeServer) })
+	_, err = await(ctx, client, func() (metadata, error) {
+		return client.findServer(func(server string) (metadata, error) { return c.config.askAddress(server, client.sarama.Config()) })
+	})
 	if err == nil {
 		l.accepted()
 		return nil
@@ -143,22 +143,4 @@ func (c *Credentials) test(ctx context.Context, l *login) error {
 		l.refused()
 	}
 	return p
-}
-
-// probeServer logs in to one bootstrap server. It bypasses sarama's client, which would hide why a
-// login has failed.
-func (c *Client) probeServer(address string) error {
-	broker := sarama.NewBroker(address)
-	if err := broker.Open(c.sarama.Config()); err != nil {
-		return err
-	}
-	defer broker.Close() //nolint:errcheck // The probe's result is already known.
-	if err := connected(broker); err != nil {
-		return err
-	}
-	// A broker may refuse the client certificate only at the first request.
-	if _, err := broker.GetMetadata(sarama.NewMetadataRequest(c.sarama.Config().Version, []string{cmp.Or(c.config.Topic, NoTopic)})); err != nil {
-		return fmt.Errorf("request metadata from %s: %w", address, err)
-	}
-	return nil
 }

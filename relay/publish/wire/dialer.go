@@ -35,6 +35,8 @@ type dialer struct {
 	done    chan struct{}
 	history address.History
 	lookUp  func(ctx context.Context, host string) ([]string, error)
+	// pinned replaces the lookup, for a dialer that serves one address of a name.
+	pinned *endpoint
 	// While openOnly is set, every dial fails, which makes sarama move on to a broker that is already
 	// connected.
 	openOnly atomic.Bool

@@ -13,6 +13,20 @@
 // client's own dialer (dialer.go). At the deadline the dialer resets them and refuses further
 // writes, so an abandoned call cannot send anything.
 //
+// # One cluster
+//
+// The clients of a relay share a Cluster, which has the id of the cluster in use (cluster.go). Three
+// things are compared with that id: the server from which a client bootstraps (bootstrap.go), each
+// connection to an advertised address (membership.go), and at each health check all addresses of the
+// bootstrap servers (survey.go). A broker without an id matches any.
+//
+// A mismatch begins a dispute, in which no client is current. Each must bootstrap again, and ask the
+// bootstrap servers and the mismatching leaders. If those fresh answers agree, theirs is the cluster
+// in use, so a fleet can move. Otherwise the call fails with a problem, and nothing is sent.
+//
+// While no bootstrap server answers, clients bootstrap from the brokers of the latest metadata, but
+// only from one that still names the same cluster id.
+//
 // # Logins
 //
 // Changed credential files are tested before they are used (credentials.go). login.go turns their
@@ -24,6 +38,7 @@
 // # Workarounds to check when sarama is upgraded
 //
 //   - It asks bootstrap servers and brokers at random, also those that are silent (addresses.go).
+//   - Its client hides the cluster id of the metadata (seedWith).
 //   - It allocates any response length that it reads, and reuses a connection after a timeout
 //     (framing.go).
 //   - It sleeps for any throttle time that a broker names (throttle.go).

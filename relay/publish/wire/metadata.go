@@ -42,8 +42,19 @@ func (c *Client) DiscoverBrokers(ctx context.Context) error {
 }
 
 // AskAnyBroker tries the brokers in random order, until one answers with success or with an error
-// code.
+// code. It passes over an address that leads to another cluster, unless no other broker answers.
 func (c *Client) AskAnyBroker(ctx context.Context, ask func(*sarama.Broker) error) error {
+	err := c.askEachBroker(ctx, ask)
+	if c.disputeIfOtherCluster(err) {
+		err = c.askEachBroker(ctx, ask)
+	}
+	return err
+}
+
+func (c *Client) askEachBroker(ctx context.Context, ask func(*sarama.Broker) error) error {
+	if err := c.awaitCurrent(ctx); err != nil {
+		return err
+	}
 	failures := []error{sarama.ErrOutOfBrokers}
 	for _, known := range c.shuffledBrokers() {
 		broker, err := await(ctx, c, func() (*sarama.Broker, error) { return c.sarama.Broker(known.ID()) })
@@ -186,6 +197,9 @@ func (c *Client) fetchLimits(names []string) (map[string]int, error) {
 		return nil, sarama.ErrOutOfBrokers
 	}
 	broker, err := c.sarama.Broker(brokers[0].ID())
+	if err == nil {
+		err = c.verify(broker)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -220,12 +234,8 @@ type TopicPartition struct {
 }
 
 // Leaders returns a leader or an error for each partition. It waits for connections that are being
-// opened, so that their ConnectionNumber is final.
+// opened, so that their ConnectionNumber is final, and verifies their cluster.
 func (c *Client) Leaders(ctx context.Context, targets []TopicPartition) ([]*sarama.Broker, []error, error) {
-	type found struct {
-		brokers []*sarama.Broker
-		errs    []error
-	}
 	errs := make([]error, len(targets))
 	for i, t := range targets {
 		// A partition that is known to have no leader fails at once. For each of them, sarama would ask a
@@ -234,21 +244,44 @@ func (c *Client) Leaders(ctx context.Context, targets []TopicPartition) ([]*sara
 			errs[i] = sarama.ErrLeaderNotAvailable
 		}
 	}
-	f, err := await(ctx, c, func() (found, error) {
-		f := found{make([]*sarama.Broker, len(targets)), errs}
-		for i, t := range targets {
-			if f.errs[i] == nil {
-				f.brokers[i], f.errs[i] = c.sarama.Leader(t.Topic, t.Partition)
-			}
+	brokers, err := await(ctx, c, func() ([]*sarama.Broker, error) {
+		wasCurrent := c.isCurrent()
+		brokers := c.findLeaders(targets, errs)
+		if wasCurrent && !c.isCurrent() { // The metadata may only be outdated.
+			clear(errs)
+			brokers = c.findLeaders(targets, errs)
 		}
-		for _, leader := range f.brokers {
-			if leader != nil {
-				_ = connected(leader) // The next request meets the same error.
-			}
-		}
-		return f, nil
+		return brokers, nil
 	})
-	return f.brokers, f.errs, err
+	if err != nil {
+		return nil, nil, err // The abandoned call may still write to errs.
+	}
+	return brokers, errs, nil
+}
+
+// findLeaders looks for the leader of each target that has no error yet, and adds to the errors.
+func (c *Client) findLeaders(targets []TopicPartition, errs []error) []*sarama.Broker {
+	var failure error
+	if !c.isCurrent() {
+		names := map[string]bool{}
+		for _, t := range targets {
+			names[t.Topic] = true
+		}
+		failure = c.refetch(slices.Sorted(maps.Keys(names))...)
+	}
+	brokers := make([]*sarama.Broker, len(targets))
+	for i, t := range targets {
+		errs[i] = cmp.Or(failure, errs[i])
+		if errs[i] == nil {
+			brokers[i], errs[i] = c.sarama.Leader(t.Topic, t.Partition)
+		}
+	}
+	for i, leader := range brokers {
+		if leader != nil {
+			errs[i] = c.verifyOrDispute(leader)
+		}
+	}
+	return brokers
 }
 
 // Connect waits for the connections to the brokers, and returns the first error.
@@ -272,33 +305,32 @@ type ClusterIDs struct {
 }
 
 // AskCluster asks one broker for the ids of its cluster and of the topics, bypassing sarama's
-// cache. Each topic gets an id or an error.
+// cache. Each topic gets an id or an error. A broker without a cluster id counts as one of the
+// cluster that has named it, and a broker of another cluster is an error.
 func (c *Client) AskCluster(ctx context.Context, broker *sarama.Broker, topics []string) (found ClusterIDs, failed map[string]error, err error) {
-	response, err := await(ctx, c, func() (*sarama.MetadataResponse, error) {
+	type response struct {
+		clusterID string
+		topics    []*sarama.TopicMetadata
+	}
+	got, err := await(ctx, c, func() (response, error) {
 		if err := connected(broker); err != nil {
-			return nil, err
+			return response{}, err
 		}
-		response, err := broker.GetMetadata(sarama.NewMetadataRequest(kafkaVersion, topics))
-		if err != nil {
-			_ = broker.Close() // The next round reconnects.
-		} else if len(response.Brokers) == 0 {
-			// With ZooKeeper, a broker that has just started knows no topic yet.
-			err = sarama.ErrOutOfBrokers
+		answer, described, err := requestMetadata(broker, topics)
+		if err == nil {
+			err = c.admit(broker, answer)
 		}
-		return response, err
+		return response{answer.ClusterID, described}, err
 	})
 	if err != nil {
 		return found, nil, unsentError{fmt.Errorf("ask %s for the id of the cluster: %w", broker.Addr(), err)}
 	}
-	found.TopicIDs = map[string][16]byte{}
-	if response.ClusterID != nil {
-		found.ID = *response.ClusterID
-	}
+	found = ClusterIDs{ID: cmp.Or(got.clusterID, c.source.Load().ClusterID), TopicIDs: map[string][16]byte{}}
 	failed = map[string]error{}
 	for _, name := range topics {
 		failed[name] = sarama.ErrUnknownTopicOrPartition
 	}
-	for _, t := range response.Topics {
+	for _, t := range got.topics {
 		failed[t.Name] = t.Err
 		if errors.Is(t.Err, sarama.ErrNoError) || errors.Is(t.Err, sarama.ErrLeaderNotAvailable) && len(t.Partitions) > 0 {
 			found.TopicIDs[t.Name], failed[t.Name] = t.Uuid, nil
@@ -340,6 +372,9 @@ func (c *Client) CreateTopic(ctx context.Context, name string, partitions int32,
 
 func (c *Client) createTopic(name string, detail *sarama.TopicDetail) (created bool, err error) {
 	controller, err := c.sarama.Controller()
+	if err == nil {
+		err = c.verifyOrDispute(controller)
+	}
 	if err != nil {
 		return false, err
 	}

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -15,13 +14,13 @@ import (
 // number unused, which must not exist. Kafka checks the right before it looks for the partition.
 // Other errors say nothing about a right, and are left to the requests that follow.
 func (c *Client) MissingRights(ctx context.Context, existing TopicPartition, unused int32) (missing []string, _ error) {
-	_, err := await(ctx, c, func() (*sarama.FetchResponseBlock, error) { return c.fetch(existing, 0) })
+	leaders, errs, err := c.Leaders(ctx, []TopicPartition{existing})
+	if err := errors.Join(append(errs, err)...); err != nil {
+		return nil, err
+	}
+	_, err = await(ctx, c, func() (*sarama.FetchResponseBlock, error) { return c.fetch(existing, 0) })
 	if errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
 		missing = append(missing, "Read")
-	}
-	leaders, errs, err := c.Leaders(ctx, []TopicPartition{existing})
-	if err != nil || errs[0] != nil {
-		return nil, cmp.Or(err, errs[0])
 	}
 	r := c.NewRequest(leaders[0])
 	r.Prepare = func() error { return nil }
