@@ -2,6 +2,7 @@ package backlog
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -40,6 +41,28 @@ func (o Observation) IgnoresDestination() (ignores bool) {
 	return ignores
 }
 
+// Clusters returns the Kafka clusters that relays report, in the order of their moves.
+func (o Observation) Clusters() (clusters []report.Cluster) {
+	for _, a := range o.Responses {
+		if seen := a.Report.Ownership; seen != nil && seen.Cluster.ID != "" {
+			clusters = append(clusters, seen.Cluster)
+		}
+	}
+	slices.SortFunc(clusters, func(a, b report.Cluster) int { return a.MovedAt.Compare(b.MovedAt) })
+	return clusters
+}
+
+// DisagreeingBrokers returns the first two answers of different Kafka clusters that a relay reports,
+// or nil.
+func (o Observation) DisagreeingBrokers() *[2]report.BrokerAnswer {
+	for _, a := range o.Responses {
+		if seen := a.Report.Ownership; seen != nil && seen.Disagreeing != nil {
+			return seen.Disagreeing
+		}
+	}
+	return nil
+}
+
 // fleetName matches namespace/name. Without the operator a fleet can have any name, and an odd one
 // is left out.
 var fleetName = regexp.MustCompile(`^[\w./-]{1,127}$`)
@@ -49,6 +72,13 @@ func clampOwnership(o report.Ownership) *report.Ownership {
 		o.OtherFleet = new(fleetName.FindString(*o.OtherFleet))
 	}
 	o.Refusal = ClampRefusal(o.Refusal)
+	o.Cluster.ID, o.Cluster.Previous = ClampName(o.Cluster.ID), ClampName(o.Cluster.Previous)
+	if o.Disagreeing != nil {
+		o.Disagreeing = new(*o.Disagreeing)
+		for i, a := range o.Disagreeing {
+			o.Disagreeing[i] = report.BrokerAnswer{Address: ClampName(a.Address), ClusterID: ClampName(a.ClusterID)}
+		}
+	}
 	return &o
 }
 

@@ -157,6 +157,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		s.problem = err
 	}
 	r.reportUpgrade(ctx, s)
+	r.recordClusterMoves(s)
 	if err := r.writeStatus(ctx, s); err != nil {
 		return reconcile.Result{Priority: new(0)}, errors.Join(s.problem, err)
 	}

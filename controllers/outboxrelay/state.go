@@ -50,7 +50,8 @@ type relayState struct {
 	// commonMetadata is that of the last reconcile.
 	commonMetadata v1alpha1.CommonMetadata
 	// podMonitor is nil until the PodMonitor has been applied or found absent.
-	podMonitor *podMonitorState
+	podMonitor   *podMonitorState
+	kafkaCluster kafkaClusterState
 
 	// status is the last written status, and statusVersion the resource version after that write.
 	status        *v1alpha1.OutboxRelayStatus
@@ -68,7 +69,7 @@ func (s *relayState) restore(relay *v1alpha1.OutboxRelay, deployment *appsv1.Dep
 		s.desired = max(s.desired, *deployment.Spec.Replicas)
 	}
 	if sample := relay.Status.Backlog; sample != nil && sample.SampledAt != nil {
-		s.writtenAt = sample.SampledAt.Time
+		s.writtenAt, s.kafkaCluster.recordedUntil = sample.SampledAt.Time, sample.SampledAt.Time
 	}
 }
 

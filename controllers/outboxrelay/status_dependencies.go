@@ -52,7 +52,11 @@ func schemaHealth(o backlog.Observation) fleetHealth {
 }
 
 func brokerHealth(o backlog.Observation) fleetHealth {
-	return combineHealth(o, func(r report.Report) report.Health { return r.Broker })
+	h := combineHealth(o, func(r report.Report) report.Health { return r.Broker })
+	if slices.Contains(h.details, problem.DetailTwoClusters) {
+		h.explanation = twoClustersMessage(o)
+	}
+	return h
 }
 
 func registryHealth(o backlog.Observation) fleetHealth {
