@@ -64,6 +64,12 @@ func TestTheLargestReportOfAReplayFits(t *testing.T) {
 	}
 }
 
+func TestOverlongClusterIDCostsOnlyItsOwnPart(t *testing.T) {
+	data, err := Encode(Report{Version: Version, Ownership: &Ownership{CannotRecord: true, Cluster: Cluster{ID: strings.Repeat("x", MaxBytes)}}})
+	require.NoError(t, err)
+	require.Contains(t, string(data), `"ownership":{"cannotRecord":true}`)
+}
+
 func TestAbsentIsNotZero(t *testing.T) {
 	data, err := Encode(Report{Version: Version, State: Waiting})
 	require.NoError(t, err)
