@@ -121,8 +121,9 @@ const (
 	lookTimeout = 3 * time.Second
 )
 
-// watchKafkaCluster reports what the producers learn about failing topics, the largest request size,
-// throttling and a second cluster. While all is well it sleeps until the producers signal a change.
+// watchKafkaCluster reports what the producers learn about failing topics, the largest request
+// size, throttling and a second cluster. While all is well it sleeps until the producers signal a
+// change.
 func (r *Relay) watchKafkaCluster(ctx context.Context) {
 	last := publish.ClusterSnapshot{IsSettled: true}
 	for ctx.Err() == nil {

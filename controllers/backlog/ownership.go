@@ -52,8 +52,8 @@ func (o Observation) Clusters() (clusters []report.Cluster) {
 	return clusters
 }
 
-// DisagreeingBrokers returns the first two answers of different Kafka clusters that a relay reports,
-// or nil.
+// DisagreeingBrokers returns the first two answers of different Kafka clusters that a relay
+// reports, or nil.
 func (o Observation) DisagreeingBrokers() *[2]report.BrokerAnswer {
 	for _, a := range o.Responses {
 		if seen := a.Report.Ownership; seen != nil && seen.Disagreeing != nil {

@@ -8,7 +8,8 @@ import (
 )
 
 // ClusterState is what the producers of a relay have learned about the cluster: its id and brokers,
-// which topics refuse records, how large a request may be, and how long brokers have throttled them.
+// which topics refuse records, how large a request may be, and how long brokers have throttled
+// them.
 type ClusterState struct {
 	identity   wire.Cluster
 	topics     topicHealth

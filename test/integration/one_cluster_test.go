@@ -16,7 +16,8 @@ import (
 
 const movedLine = "fleet moves to another Kafka cluster"
 
-// embeddedCluster has the fleet's topic. Its link is a bootstrap address that it does not advertise.
+// embeddedCluster has the fleet's topic. Its link is a bootstrap address that it does not
+// advertise.
 type embeddedCluster struct {
 	*kfake.Cluster
 	link *testnet.Proxy

@@ -149,8 +149,8 @@ type Client struct {
 	loginTime atomic.Int64
 	// isSeeded is set once sarama may know other servers than the configured ones.
 	isSeeded atomic.Bool
-	// verified has, for each *sarama.Broker, the ConnectionNumber of its last connection that was found
-	// to lead to the cluster of source.
+	// verified has, for each *sarama.Broker, the ConnectionNumber of its last connection that was
+	// found to lead to the cluster of source.
 	verified sync.Map
 }
 

@@ -13,8 +13,8 @@ import (
 )
 
 // Cluster is what the clients of one relay or command know of the Kafka cluster in use. It keeps
-// them all in the same cluster; see "One cluster" in doc.go. The zero value knows nothing yet. It is
-// safe for concurrent use.
+// them all in the same cluster; see "One cluster" in doc.go. The zero value knows nothing yet. It
+// is safe for concurrent use.
 type Cluster struct {
 	// OnDispute is called when a dispute begins. It must not block, and may be nil.
 	OnDispute func()

@@ -15,14 +15,15 @@
 //
 // # One cluster
 //
-// The clients of a relay share a Cluster, which has the id of the cluster in use (cluster.go). Three
-// things are compared with that id: the server from which a client bootstraps (bootstrap.go), each
-// connection to an advertised address (membership.go), and at each health check all addresses of the
-// bootstrap servers (survey.go). A broker without an id matches any.
+// The clients of a relay share a Cluster, which has the id of the cluster in use (cluster.go).
+// Three things are compared with that id: the server from which a client bootstraps (bootstrap.go),
+// each connection to an advertised address (membership.go), and at each health check all addresses
+// of the bootstrap servers (survey.go). A broker without an id matches any.
 //
-// A mismatch begins a dispute, in which no client is current. Each must bootstrap again, and ask the
-// bootstrap servers and the mismatching leaders. If those fresh answers agree, theirs is the cluster
-// in use, so a fleet can move. Otherwise the call fails with a problem, and nothing is sent.
+// A mismatch begins a dispute, in which no client is current. Each must bootstrap again, and ask
+// the bootstrap servers and the mismatching leaders. If those fresh answers agree, theirs is the
+// cluster in use, so a fleet can move. Otherwise the call fails with a problem, and nothing is
+// sent.
 //
 // While no bootstrap server answers, clients bootstrap from the brokers of the latest metadata, but
 // only from one that still names the same cluster id.

@@ -40,8 +40,8 @@ func (c *Client) CompareServers(ctx context.Context) error {
 }
 
 // ConfirmCluster returns nil if the cluster with this id is the one in use, and no bootstrap server
-// contradicts that. Unlike CompareServers it waits for slow servers, so it is for the rare change of
-// cluster. It is safe for concurrent use.
+// contradicts that. Unlike CompareServers it waits for slow servers, so it is for the rare change
+// of cluster. It is safe for concurrent use.
 func (c *Connector) ConfirmCluster(ctx context.Context, id string) error {
 	l, err := c.credentials.login(ctx)
 	if err != nil {
@@ -156,8 +156,8 @@ func (c Config) askEndpoint(at endpoint, l *login) (Answer, error) {
 	return found.Answer, err
 }
 
-// askAddress logs in on a connection of its own. It bypasses sarama's client, which would hide why a
-// login has failed.
+// askAddress logs in on a connection of its own. It bypasses sarama's client, which would hide why
+// a login has failed.
 func (c Config) askAddress(address string, config *sarama.Config) (metadata, error) {
 	broker := sarama.NewBroker(address)
 	if err := broker.Open(config); err != nil {
