@@ -173,7 +173,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a search for hidden retries that reads all shards at once",
-		overlay.Change{File: shards + "/search.go", Old: ` && work < searchRange`},
+		overlay.Change{File: shards + "/search.go", Old: ` && work < delayedBudget`},
 		test{shards, "TestSearchOfDelayedRowsKeepsItsBudgetAndReachesEveryShard"},
 	},
 	{

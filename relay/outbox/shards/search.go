@@ -29,6 +29,9 @@ const (
 	// rangeGrowth is the factor by which the sweep enlarges its range after a cheap search. The sweep
 	// thus crosses a gap of a billion numbers that have no rows in six statements.
 	rangeGrowth = 8
+	// delayedBudget is the retriesResult.work after which a call of FindLowRows searches no further
+	// shard for delayed rows. Eight calls pass 100,000 dead rows, even if each has a page of its own.
+	delayedBudget = 15_000
 )
 
 // searchResult is the row of search.sql.
@@ -167,8 +170,7 @@ func nextRange(view *cursor.View, below int64, size uint64) (first int64, shards
 }
 
 // sweepDelayedRows continues the sweep with the delayed rows of the next shards, until it has
-// searched all shards or has done the work of about searchRange rows. It passes 100,000 dead rows in
-// eight calls.
+// searched all shards or has used up delayedBudget.
 func (s *Store) sweepDelayedRows(ctx context.Context, session *session) error {
 	w := &session.sweep
 	if w.delayedPauses > 0 {
@@ -176,7 +178,7 @@ func (s *Store) sweepDelayedRows(ctx context.Context, session *session) error {
 		return nil
 	}
 	var work int64
-	for searched := 0; searched < Count && work < searchRange; searched++ {
+	for searched := 0; searched < Count && work < delayedBudget; searched++ {
 		shard := w.nextShard
 		w.nextShard = shardOf(shard + 1) // A shard that times out must not keep the others waiting.
 		found, err := s.searchRetries(ctx, session, shard)
@@ -185,7 +187,7 @@ func (s *Store) sweepDelayedRows(ctx context.Context, session *session) error {
 		}
 		work += found.work()
 	}
-	w.delayedPauses = work / (2 * searchRange)
+	w.delayedPauses = work / (2 * delayedBudget)
 	return nil
 }
 
@@ -195,9 +197,9 @@ type retriesResult struct {
 	IndexWork, TablePages              int64
 }
 
-// work counts an index entry as a quarter of a page. A batch of retries leaves its dead rows in a
-// few pages, so the sweep passes those much faster than rows that each have a page of their own.
-func (r retriesResult) work() int64 { return r.TablePages + r.IndexWork/4 }
+// work counts an index entry as half a page. A batch of retries leaves its dead rows in a few
+// pages, so the sweep passes those three times as fast as rows that each have a page of their own.
+func (r retriesResult) work() int64 { return r.TablePages + r.IndexWork/2 }
 
 // searchRetries reads all delayed rows of a shard, and rewinds the positions that hide one.
 func (s *Store) searchRetries(ctx context.Context, session *session, shard int64) (found retriesResult, err error) {
@@ -205,6 +207,7 @@ func (s *Store) searchRetries(ctx context.Context, session *session, shard int64
 		view, skip := c.viewAndSkip()
 		args, tx := retryArgs(view, []int64{shard}), c.begin()
 		args["shard"], args["due_from"], args["pending_removal"] = shard, dueFrom(view)[shard], skip
+		tx.queue("search_begin", nil)
 		queueOne(tx, &found, "search_retries", args)
 		return tx.commit(ctx)
 	})

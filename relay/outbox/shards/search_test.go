@@ -69,6 +69,7 @@ func TestSearchOfDelayedRowsKeepsItsBudgetAndReachesEveryShard(t *testing.T) {
 	t.Parallel()
 	const dead = 2 * shards.SearchRange
 	q := newMeasuredQueue(t)
+	q.Exec("INSERT INTO outbox DEFAULT VALUES; DELETE FROM outbox; ANALYZE outbox") // With these statistics, every index looks free.
 	q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT")
 	q.Exec(`INSERT INTO outbox (payload, next_attempt_at)
 		SELECT rpad('x', 250)::bytea, now() - interval '1 min' FROM generate_series(1, $1::int)`, dead)
