@@ -47,6 +47,14 @@ func (r proxiedRelay) dropRecords(part string) {
 
 func (r proxiedRelay) drop() { r.dropRecords("") }
 
+// hang keeps the connections open, but lets no response through.
+func (r proxiedRelay) hang() {
+	r.proxy.OnResponse(func(net.Conn, []byte) error {
+		<-r.f.t.Context().Done()
+		return net.ErrClosed
+	})
+}
+
 func (r proxiedRelay) heal() { r.dropRecords("no request has this") }
 
 func (r proxiedRelay) resignations() int { return strings.Count(r.log(), resignationLine) }
@@ -100,7 +108,7 @@ func TestOwnerCutOffLeavesItsShardsToASpare(t *testing.T) {
 	t.Parallel()
 	for name, cut := range map[string]func(proxiedRelay){
 		"down": func(r proxiedRelay) { r.proxy.Cut() },
-		"hang": func(r proxiedRelay) { r.proxy.Freeze() },
+		"hang": proxiedRelay.hang,
 		"drop": proxiedRelay.drop,
 	} {
 		for _, delivery := range []settings.Delivery{settings.AtLeastOnce, settings.ExactlyOnce} {
@@ -131,10 +139,11 @@ func TestOwnerCutOffTakesNoShareOfABacklog(t *testing.T) {
 	first.drop()
 	first.awaitLog(resignationLine)
 	first.awaitShards(0)
-	f.spread(second.relay, third.relay)
-	require.Never(t, func() bool { return first.ownedShards() > 0 }, cutLease, often)
 	stop()
 	f.requireDeliveredWithin(longestTakeover)
+	f.spread(second.relay, third.relay)
+	require.Never(t, func() bool { return first.ownedShards() > 0 }, cutLease, often)
+	f.requireOnceInOrder()
 }
 
 func TestOwnerCutOffReturnsWhenItsSuccessorFails(t *testing.T) {

@@ -24,7 +24,7 @@ const (
 	// firstPauseLeases to longestPauseLeases. The pause cannot be endless, because the other relay may
 	// recover first. It must grow, because the search for a poison event starts anew with each owner,
 	// and takes up to nine leases.
-	firstPauseLeases, longestPauseLeases = 3, 24
+	firstPauseLeases, longestPauseLeases = 6, 24
 )
 
 // Failure describes a batch that the broker has not acknowledged.

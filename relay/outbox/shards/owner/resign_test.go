@@ -50,7 +50,7 @@ func TestResignationsThatDoNotHelpBecomeRare(t *testing.T) {
 			}
 			time.Sleep(lease)
 		}
-		require.Equal(t, []int{0, 3, 9, 21, 45, 69}, leases)
+		require.Equal(t, []int{0, 6, 18, 42, 66}, leases)
 	})
 }
 
