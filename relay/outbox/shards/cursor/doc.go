@@ -50,9 +50,9 @@
 // Invariant 6 relies neither on a clock nor on a notification from whoever changes a row. It does
 // not hold for a published row that a replay or the user makes delayed again, or for a row that is
 // inserted as delayed with a low number. The store calls ForgetDelayed when a claim or the periodic
-// search meets such a row. If the table keeps its published rows, each lookup that decides the order
-// of a key also counts the records of replays (AuditRecords), and starts at the beginning if there
-// is a new one.
+// search meets such a row. If the table keeps its published rows, each lookup that decides the
+// order of a key also counts the records of replays (AuditRecords), and starts at the beginning if
+// there is a new one.
 //
 // DueFrom is where scans for due retries start. It has no part in the order of a key: a retry below
 // it is only late, until a listing of its key or the periodic search (RescanRetries) finds it.

@@ -354,7 +354,7 @@ SELECT set_config('relayfleet.locked_rows', ARRAY(SELECT ordinal FROM locked)::t
        ARRAY(SELECT ordinal FROM locked WHERE is_changed) AS changed;
 
 -- Counts the claimed rows that are still in the table and not marked as sent, whatever else has
--- changed in them. It runs only after a settle has missed rows, to tell whether those have vanished.
+-- changed in them. It runs only after a settle has missed rows, to tell whether they are gone.
 /* relayfleet:settle_unsent */
 SELECT count(*)
 FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
