@@ -84,7 +84,7 @@ func (s *fakeShardStore) KeepShards(context.Context) error {
 	return nil
 }
 
-func (s *fakeShardStore) Resign(context.Context, event.Batch, time.Time) bool {
+func (s *fakeShardStore) Resign(context.Context, event.Batch, time.Time, bool) bool {
 	s.resignations.Add(1)
 	return s.hasSpare
 }

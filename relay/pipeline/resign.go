@@ -80,7 +80,8 @@ func (p *Pipeline) resignIfUnanswered(ctx context.Context, leased *leasedBatch, 
 		return true
 	}
 	acknowledgedAt, shouldResign := p.acknowledgements.missed(leased)
-	if !shouldResign || !store.Resign(ctx, leased.batch, acknowledgedAt) {
+	mayBePoison := leased.claimedAsPoison && !p.outageDetector.isConfirmed()
+	if !shouldResign || !store.Resign(ctx, leased.batch, acknowledgedAt, mayBePoison) {
 		return false
 	}
 	p.config.Log.Warn("broker acknowledges nothing, leaving the shards to other relays", "dependency", Broker, "error", err)

@@ -46,12 +46,12 @@ func (s *Store) KeepShards(ctx context.Context) error {
 // Resign leaves the shards to other relays, because the broker has acknowledged neither b nor any
 // other batch since acknowledgedAt. It reports false if the relay keeps them; owner.Session.Resign
 // says when. An error ends the session, which frees the shards too, so it is not returned.
-func (s *Store) Resign(ctx context.Context, b event.Batch, acknowledgedAt time.Time) bool {
+func (s *Store) Resign(ctx context.Context, b event.Batch, acknowledgedAt time.Time, mayBePoison bool) bool {
 	claim, err := claimOf(b)
 	if err != nil || len(claim.rows) == 0 {
 		return false
 	}
-	failure := owner.Failure{FirstRow: cursor.End, LastRow: cursor.Start, AcknowledgedAt: acknowledgedAt}
+	failure := owner.Failure{FirstRow: cursor.End, LastRow: cursor.Start, AcknowledgedAt: acknowledgedAt, MayBePoison: mayBePoison}
 	for i := range claim.rows {
 		failure.FirstRow, failure.LastRow = min(failure.FirstRow, claim.rows[i].number), max(failure.LastRow, claim.rows[i].number)
 	}

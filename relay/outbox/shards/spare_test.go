@@ -98,9 +98,9 @@ func TestRelayThatResignsStaysBackUntilItsSuccessorIsGone(t *testing.T) {
 	first := q.idleRelay() // Relays without spares would otherwise share the shards.
 	q.Insert("a1")
 	b := first.Claim()
-	require.False(t, first.store.Resign(t.Context(), b, time.Time{}), "it is alone")
+	require.False(t, first.store.Resign(t.Context(), b, time.Time{}, false), "it is alone")
 	second := q.idleRelay()
-	require.True(t, first.store.Resign(t.Context(), b, time.Time{}))
+	require.True(t, first.store.Resign(t.Context(), b, time.Time{}, false))
 	require.Len(t, first.store.Owned(), 1, "the batch keeps its shard")
 	first.store.Finish(t.Context(), b, false)
 	outboxtest.Eventually(t, "the other relay publishes the event", func() bool {

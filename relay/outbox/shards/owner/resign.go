@@ -22,8 +22,7 @@ const (
 	shortestStayBack = 5 * time.Second
 	// If a resignation has not helped, the relay resigns again only after a pause, which doubles from
 	// firstPauseLeases to longestPauseLeases. The pause cannot be endless, because the other relay may
-	// recover first. It must grow, because the search for a poison event starts anew with each owner,
-	// and takes up to nine leases.
+	// recover first.
 	firstPauseLeases, longestPauseLeases = 6, 24
 )
 
@@ -33,6 +32,8 @@ type Failure struct {
 	FirstRow, LastRow int64
 	// AcknowledgedAt is when the relay last had another batch acknowledged.
 	AcknowledgedAt time.Time
+	// MayBePoison is set during the search for a poison event, which another owner would begin anew.
+	MayBePoison bool
 }
 
 // resignation is a session's last one. It is guarded by Session.connMu.
@@ -70,7 +71,7 @@ func (r *resignation) begin(f Failure, sessions []int64, lease time.Duration) bo
 	isSameFailure := f.AcknowledgedAt.Before(r.at) || f.FirstRow <= r.lastRow
 	pause := firstPauseLeases * lease
 	if isSameFailure && !hasNewcomer {
-		if time.Since(r.at) < r.pause {
+		if f.MayBePoison || time.Since(r.at) < r.pause {
 			return false
 		}
 		pause = min(2*r.pause, longestPauseLeases*lease)

@@ -51,6 +51,9 @@ func TestResignationsThatDoNotHelpBecomeRare(t *testing.T) {
 			time.Sleep(lease)
 		}
 		require.Equal(t, []int{0, 6, 18, 42, 66}, leases)
+
+		time.Sleep(longestPauseLeases * lease)
+		require.False(t, r.begin(Failure{MayBePoison: true}, twoRelays, lease), "the search for a poison event goes on")
 	})
 }
 
