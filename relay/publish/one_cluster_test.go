@@ -39,7 +39,7 @@ type advertisedListener struct {
 
 func (l advertisedListener) Addr() net.Addr { return l.address }
 
-func newLinkedCluster(t *testing.T, id string, brokers int32, options ...kfake.Opt) *linkedCluster {
+func newLinkedCluster(t *testing.T, id string, brokers int32) *linkedCluster {
 	t.Helper()
 	c := &linkedCluster{}
 	listen := func(network, address string) (net.Listener, error) {
@@ -50,7 +50,7 @@ func newLinkedCluster(t *testing.T, id string, brokers int32, options ...kfake.O
 		advertised, err := net.ResolveTCPAddr(network, link.Address())
 		return advertisedListener{socket, advertised}, err
 	}
-	c.Cluster = newCluster(t, append(options, kfake.ClusterID(id), kfake.NumBrokers(int(brokers)), kfake.ListenFn(listen))...)
+	c.Cluster = newCluster(t, kfake.ClusterID(id), kfake.NumBrokers(int(brokers)), kfake.ListenFn(listen))
 	for partition := range int32(4) {
 		require.NoError(t, c.MoveTopicPartition(fleetTopic, partition, partition%brokers))
 	}

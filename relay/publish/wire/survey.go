@@ -137,9 +137,12 @@ func (c Config) survey(l *login, servers []string, onAnswer func(Answer)) (ended
 
 // endpointsOf returns nothing for a name that cannot be resolved.
 func (c Config) endpointsOf(server string, l *login) []endpoint {
-	ctx, cancel := context.WithTimeout(context.Background(), c.RequestTimeout)
-	defer cancel()
-	d := c.dialerFor(l, nil)
+	d := c.dialerFor(l, nil).detached()
+	ctx, end, err := d.beginStep()
+	if err != nil {
+		return nil
+	}
+	defer end()
 	endpoints, err := d.resolve(ctx, "tcp", server)
 	d.noteTimeout(endpoint{server: server, name: server}, err)
 	return endpoints
