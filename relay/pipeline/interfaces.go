@@ -53,7 +53,8 @@ type ShardStore interface {
 	KeepShards(ctx context.Context) error
 	// Resign leaves the shards to other relays as soon as their batches end, because the broker has
 	// acknowledged neither b nor any other batch since acknowledgedAt. It reports false if the relay
-	// keeps them, because no other relay is likely to do better. Like Renew, it may run while b is sent.
+	// keeps them, because no other relay is likely to do better. Like Renew, it may run while b is
+	// sent.
 	Resign(ctx context.Context, b event.Batch, acknowledgedAt time.Time, mayBePoison bool) bool
 	// MarkBlocked continues where a Claim has met rows that are blocked by an earlier event of their
 	// key. It reads up to the given number of rows, and marks the blocked ones so that claims skip

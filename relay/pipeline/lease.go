@@ -33,7 +33,8 @@ type leasedBatch struct {
 	// claimsBefore is the value of deferredSettles.claims at the time when the batch was claimed. A
 	// higher value later shows that the claimer has claimed while the batch was in flight.
 	claimsBefore uint64
-	// leaseLost is set when a renewal finds rows that this relay no longer holds, or the relay resigns.
+	// leaseLost is set when a renewal finds rows that this relay no longer holds, or the relay
+	// resigns.
 	leaseLost atomic.Bool
 
 	mu sync.Mutex

@@ -96,8 +96,8 @@ func (p *Pipeline) resignIfUnanswered(ctx context.Context, leased *leasedBatch, 
 }
 
 // checkOverdue checks the broker if a batch is still being sent at its first deadline. It runs
-// beside the renewal of the lease, and ends with it. On connections that hang, the send itself fails
-// only after several timeouts in a row, whose sum depends on the number of brokers.
+// beside the renewal of the lease, and ends with it. On connections that hang, the send itself
+// fails only after several timeouts in a row, whose sum depends on the number of brokers.
 func (p *Pipeline) checkOverdue(ctx context.Context, leased *leasedBatch) {
 	if _, isByShard := p.config.Store.(ShardStore); !isByShard || job.Sleep(ctx, time.Until(deadline(leased.batch))) != nil {
 		return

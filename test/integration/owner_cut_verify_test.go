@@ -89,7 +89,7 @@ func (f *fleet) produceForKeys(keys int) (stop func()) {
 	return stop
 }
 
-// requireDeliveredWithin allows no FAILED event, and no event that has waited for longer than limit.
+// requireDeliveredWithin allows no FAILED event, and none that has waited for longer than limit.
 func (f *fleet) requireDeliveredWithin(limit time.Duration) {
 	f.t.Helper()
 	if f.Settings.Delivery == settings.ExactlyOnce {

@@ -49,8 +49,8 @@ type resignation struct {
 }
 
 // Resign gives up the shards as soon as their batches end, and stays back while other relays have
-// them. It does nothing, and reports false, if there is no other relay, or if all others have lately
-// had their turn at the same failure.
+// them. It does nothing, and reports false, if there is no other relay, or if all others have
+// lately had their turn at the same failure.
 func (s *Session) Resign(ctx context.Context, f Failure) (hasResigned bool, err error) {
 	err = s.talk(ctx, func(ctx context.Context) error {
 		found, err := ReadOwners(ctx, s.conn, s.config.Keys)
