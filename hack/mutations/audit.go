@@ -39,7 +39,7 @@ var auditMutations = []mutation{
 	},
 	{
 		"a search that fetches a page for each dead row",
-		overlay.Change{File: shards + "/search.go", Old: "tx.queue(\"search_begin\", nil)\n\t\tqueueOne(tx, &found, \"search\",", New: `queueOne(tx, &found, "search",`},
+		overlay.Change{File: shards + "/search.go", Old: `tx.queue("search_begin", nil)`},
 		test{shards, "TestSearchesKeepTheirBudgetAndFindEveryLowRowUnderLoad"},
 	},
 	{

@@ -31,7 +31,7 @@ const (
 	rangeGrowth = 8
 	// delayedBudget is the retriesResult.work after which a call of FindLowRows searches no further
 	// shard for delayed rows. Eight calls pass 100,000 dead rows, even if each has a page of its own.
-	delayedBudget = 15_000
+	delayedBudget = 16_000
 )
 
 // searchResult is the row of search.sql.
@@ -197,9 +197,9 @@ type retriesResult struct {
 	IndexWork, TablePages              int64
 }
 
-// work counts an index entry as half a page. A batch of retries leaves its dead rows in a few
-// pages, so the sweep passes those three times as fast as rows that each have a page of their own.
-func (r retriesResult) work() int64 { return r.TablePages + r.IndexWork/2 }
+// work counts an index entry as a quarter of a page, so that dead rows which share their pages are
+// passed faster than those that each have their own.
+func (r retriesResult) work() int64 { return r.TablePages + r.IndexWork/4 }
 
 // searchRetries reads all delayed rows of a shard, and rewinds the positions that hide one.
 func (s *Store) searchRetries(ctx context.Context, session *session, shard int64) (found retriesResult, err error) {
@@ -207,7 +207,6 @@ func (s *Store) searchRetries(ctx context.Context, session *session, shard int64
 		view, skip := c.viewAndSkip()
 		args, tx := retryArgs(view, []int64{shard}), c.begin()
 		args["shard"], args["due_from"], args["pending_removal"] = shard, dueFrom(view)[shard], skip
-		tx.queue("search_begin", nil)
 		queueOne(tx, &found, "search_retries", args)
 		return tx.commit(ctx)
 	})

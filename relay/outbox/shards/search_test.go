@@ -77,7 +77,7 @@ func TestSearchOfDelayedRowsKeepsItsBudgetAndReachesEveryShard(t *testing.T) {
 	r := q.relayPastDeadRows()
 	q.Exec("INSERT INTO outbox (payload, next_attempt_at) SELECT 'due', now() - interval '10 s' FROM generate_series(1, 32)")
 	for range 3 {
-		require.Less(t, q.measure(func() { require.NoError(t, r.store.FindLowRows(t.Context())) }).Tuples, shards.SearchRange)
+		require.Less(t, q.measure(func() { require.NoError(t, r.store.FindLowRows(t.Context())) }).Tuples, 2*dead/3)
 	}
 	require.Equal(t, shards.Count, r.eligible(t))
 }

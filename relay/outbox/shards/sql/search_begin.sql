@@ -1,6 +1,6 @@
--- Makes search.sql and search_retries.sql use a bitmap scan, which fetches each page of the table
--- once. A plain index scan would fetch a page for each dead row.
--- With these costs at zero, the planner chooses the most selective index. With the statistics of an
+-- Makes search.sql use a bitmap scan, which fetches each page of the table once. A plain index scan
+-- would fetch a page for each dead row.
+-- With these costs at zero, the planner chooses the index of queued rows. With the statistics of an
 -- empty outbox it would otherwise choose the primary key, which also has the published, delayed and
 -- FAILED rows.
 /* relayfleet:search_begin */

@@ -16,12 +16,6 @@
 (SELECT sum(pg_stat_get_xact_blocks_fetched(t))::int8 FROM unnest({{template "tableAndPartitions" .}}) AS t)
 {{- end}}
 
--- Resets the settings of search_begin.sql, which are meant only for the plan of the next statement.
-{{define "endSearchSettings" -}}
-set_config('enable_bitmapscan', 'off', true), set_config('enable_indexscan', NULL, true),
-           set_config('random_page_cost', NULL, true), set_config('cpu_operator_cost', NULL, true), set_config('cpu_index_tuple_cost', NULL, true)
-{{- end}}
-
 -- What the CTEs "delayed" and "failed" of a statement have spent on dead rows: all their index
 -- work, minus that for the live rows. A live row takes one index entry, and at most a fiftieth of a
 -- page. The column work counts pages and entries, and the column entries only the latter.

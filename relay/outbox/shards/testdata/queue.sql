@@ -15,9 +15,9 @@ SELECT CASE WHEN @wants_solo::bool THEN pg_try_advisory_lock(@solo_key::int4, 0)
        EXISTS (SELECT FROM unnest(@shards::int4[]) AS n WHERE pg_try_advisory_xact_lock_shared(@shard_key::int4, n))
        OR EXISTS (SELECT FROM unnest(@members::int4[]) AS n WHERE pg_try_advisory_xact_lock_shared(@member_key::int4, n)) AS has_vacancy;
 
--- Lists the relays that want shards and the shards that are taken, and counts the relays with a
--- session, spares included. It reads all locks of the server, so relays send it rarely, mostly when
--- a heartbeat has shown a change.
+-- Lists the relays that want shards, the shards that are taken, and all relays with a session,
+-- spares included. It reads all locks of the server, so relays send it rarely, mostly when a
+-- heartbeat has shown a change.
 /* relayfleet:shards_owners */
 SELECT statement_timestamp() AS now,
        COALESCE(array_agg(l.objid::int8) FILTER (WHERE l.classid = @member_key::int4::oid), '{}') AS members,
@@ -790,9 +790,9 @@ SELECT LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_i
        (SELECT sum(pg_stat_get_tuples_updated(t))::int8 FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) AS updates,
        0::int8 AS replayed;
 
--- Makes search.sql and search_retries.sql use a bitmap scan, which fetches each page of the table
--- once. A plain index scan would fetch a page for each dead row.
--- With these costs at zero, the planner chooses the most selective index. With the statistics of an
+-- Makes search.sql use a bitmap scan, which fetches each page of the table once. A plain index scan
+-- would fetch a page for each dead row.
+-- With these costs at zero, the planner chooses the index of queued rows. With the statistics of an
 -- empty outbox it would otherwise choose the primary key, which also has the published, delayed and
 -- FAILED rows.
 /* relayfleet:search_begin */
@@ -800,7 +800,8 @@ SELECT set_config('enable_bitmapscan', 'on', true), set_config('enable_indexscan
        set_config('random_page_cost', '0', true), set_config('cpu_operator_cost', '0', true), set_config('cpu_index_tuple_cost', '0', true);
 
 -- Finds the first queued row of each shard within a range of numbers. It reads the whole range, so
--- the size of the range bounds its work.
+-- the size of the range bounds its work. It also resets the settings of search_begin.sql, which are
+-- meant only for the plan of this statement.
 /* relayfleet:search */
 WITH before AS MATERIALIZED (
     SELECT (SELECT sum(pg_stat_get_xact_blocks_fetched(i.indexrelid) + pg_stat_get_xact_tuples_returned(i.indexrelid))::int8
@@ -838,24 +839,27 @@ CROSS JOIN LATERAL (
 
 -- Reads the delayed rows of one shard from the beginning, and says whether the positions hide one:
 -- from the scans for due retries, or from the lookups by key. Only the latter find a blocked row.
+-- A bitmap scan would fetch fewer pages under an old snapshot. But without one, only a plain index
+-- scan marks the dead entries, so that later scans skip them.
 -- It also returns what it has read: the pages and entries of indexes, and the pages of the table.
 /* relayfleet:search_retries */
 WITH before AS MATERIALIZED (
     SELECT (SELECT sum(pg_stat_get_xact_blocks_fetched(i.indexrelid) + pg_stat_get_xact_tuples_returned(i.indexrelid))::int8
      FROM pg_index AS i WHERE i.indrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) AS work,
-           (SELECT sum(pg_stat_get_xact_blocks_fetched(t))::int8 FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) AS pages,
-           set_config('enable_bitmapscan', 'off', true), set_config('enable_indexscan', NULL, true),
-           set_config('random_page_cost', NULL, true), set_config('cpu_operator_cost', NULL, true), set_config('cpu_index_tuple_cost', NULL, true)
+           (SELECT sum(pg_stat_get_xact_blocks_fetched(t))::int8 FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) AS pages
 ), found AS MATERIALIZED (
-    SELECT before.work, before.pages, (
+    SELECT before.*, (
         SELECT ARRAY[bool_or(k.due < @due_from::timestamptz),
                      bool_or(k.number < LEAST(@unlisted_from::int8, (@listed_firsts::int8[])[array_position(@listed_keys::int8[], k.key_hash)]))]
         FROM (
-            SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, min(o."id") AS number, min(o."next_attempt_at") AS due
-            FROM ONLY "public"."outbox" AS o
-            WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-              AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = @shard::int8 AND o."id" <> ALL (@pending_removal::int8[])
-            GROUP BY 1) AS k) AS is_hidden
+            SELECT d.key_hash, min(d.number) AS number, min(d.due) AS due FROM (
+                SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o."id"::int8 AS number, o."next_attempt_at" AS due
+                FROM ONLY "public"."outbox" AS o
+                WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+                  AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[@shard::int8])
+                  AND o."id" <> ALL (@pending_removal::int8[])
+                ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at") AS d
+            GROUP BY d.key_hash) AS k) AS is_hidden
     FROM before
 )
 SELECT found.is_hidden[1] IS TRUE AS is_below_due_from, found.is_hidden[2] IS TRUE AS is_below_key_position,
