@@ -72,8 +72,8 @@ database: {uriFile: %s, tls: {caFile: %s}}, kafka: {bootstrapServers: ["127.0.0.
 	require.NoError(t, err)
 	require.Contains(t, provision(config("old", "AtLeastOnce"), asOwner), `"step":"Table","code":"PermissionDenied"`, "the login may use the table, but not grant it")
 
-	_, err = conn.Exec(t.Context(), `CREATE PUBLICATION a FOR ALL TABLES; CREATE PUBLICATION b FOR ALL TABLES; CREATE PUBLICATION c FOR ALL TABLES;
-		CREATE PUBLICATION U&"line\000Dbreak" FOR ALL TABLES`)
+	_, err = conn.Exec(t.Context(), `CREATE PUBLICATION a FOR ALL TABLES; CREATE PUBLICATION b FOR ALL TABLES;
+		CREATE PUBLICATION c FOR ALL TABLES; CREATE PUBLICATION U&"line\000Dbreak" FOR ALL TABLES`)
 	require.NoError(t, err)
 	replicated := config("replicated", "AtLeastOnce")
 	text, err := run(t, "schema", "apply", "--config", replicated, "--uri-file", uri("shop", "owner"), "--dry-run")

@@ -57,10 +57,13 @@ func TestCachedSequenceWarnsWithoutOrdering(t *testing.T) {
 	t.Parallel()
 	d := newQueue(t)
 	database.Exec(t, d.Owner, `ALTER TABLE outbox ALTER id SET CACHE 50, ADD serial bigserial, ADD computed bigint NOT NULL;
-		ALTER SEQUENCE outbox_serial_seq CACHE 2; CREATE SEQUENCE "Odd one" CACHE 20; ALTER TABLE outbox ALTER computed SET DEFAULT nextval('"Odd one"') * 10`)
+		ALTER SEQUENCE outbox_serial_seq CACHE 2; CREATE SEQUENCE "Odd one" CACHE 20;
+		ALTER TABLE outbox ALTER computed SET DEFAULT nextval('"Odd one"') * 10`)
 	require.Nil(t, find(checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard)), problem.SequenceCached), "with ordering, it blocks")
 	// The identity comes last: its cache does no harm while another column orders the rows.
-	for _, c := range [][2]string{{"serial", "outbox_serial_seq has CACHE 2,"}, {"computed", `"Odd one" has CACHE 20,`}, {"", "outbox_id_seq has CACHE 50,"}} {
+	for _, c := range [][2]string{
+		{"serial", "outbox_serial_seq has CACHE 2,"}, {"computed", `"Odd one" has CACHE 20,`}, {"", "outbox_id_seq has CACHE 50,"},
+	} {
 		d.Mapping.Sequence = c[0]
 		findingCase{code: problem.SequenceCached, severity: schema.Warning, details: []string{"sequence"}, message: c[1]}.test(t, d)
 	}
@@ -72,7 +75,8 @@ func TestCachedSequenceWarnsWithoutOrdering(t *testing.T) {
 
 // positionQuery is the statement with which relays read the position of a sequence.
 func positionQuery(d database.Database, sequence string) string {
-	position, _ := rows.Config{Table: d.Table, Mapping: d.Mapping}.SequenceQueries(sqlstore.Layout{Sequence: sqlstore.Sequence{Name: sequence}})
+	layout := sqlstore.Layout{Sequence: sqlstore.Sequence{Name: sequence}}
+	position, _ := rows.Config{Table: d.Table, Mapping: d.Mapping}.SequenceQueries(layout)
 	return position
 }
 

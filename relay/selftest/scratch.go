@@ -155,7 +155,8 @@ func (s *scratch) checkDatabase(ctx context.Context, ignorePublications bool) (r
 // checkPublications refuses a database whose new tables are replicated. A subscriber stops at the
 // first row of a table that it lacks, and dropping the table does not take its rows out of the WAL.
 func (s *scratch) checkPublications(ctx context.Context, relays *postgres.DB) error {
-	const wayOut = "run the test in another database of the same server, or add --ignore-publications if there is no subscriber, as with Debezium"
+	const wayOut = "run the test in another database of the same server, " +
+		"or add --ignore-publications if there is no subscriber, as with Debezium"
 	type publication struct{ Name string }
 	found, err := postgres.QueryRows[publication](ctx, s.owner, s.render("selftest_publications"))
 	if err != nil { // A hardened database may let only one of the roles read the catalog.
@@ -171,8 +172,8 @@ func (s *scratch) checkPublications(ctx context.Context, relays *postgres.DB) er
 	if len(names) == 0 {
 		return nil
 	}
-	return fmt.Errorf("the scratch tables would be in %s (FOR ALL TABLES), and a subscriber that lacks them would stop replicating for good: %s",
-		strings.Join(names, " and "), wayOut)
+	return fmt.Errorf("the scratch tables would be in %s (FOR ALL TABLES), "+
+		"and a subscriber that lacks them would stop replicating for good: %s", strings.Join(names, " and "), wayOut)
 }
 
 // create makes everything in one transaction. The role gets the usual grants of relays.

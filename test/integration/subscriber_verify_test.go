@@ -44,7 +44,8 @@ func (r replication) requireOrderArrives() {
 	r.source.t.Helper()
 	r.source.exec("INSERT INTO orders DEFAULT VALUES")
 	const count = "SELECT count(*) FROM orders"
-	require.Eventually(r.source.t, func() bool { return r.subscriber.value(count) == r.source.value(count) }, soon, often, "the subscriber has stopped")
+	hasArrived := func() bool { return r.subscriber.value(count) == r.source.value(count) }
+	require.Eventually(r.source.t, hasArrived, soon, often, "the subscriber has stopped")
 }
 
 func (r replication) awaitSubscriberError() {
@@ -59,7 +60,9 @@ func TestSelftestLeavesASubscriberRunning(t *testing.T) {
 	r := newReplication(t)
 	l := r.source
 	require.NoError(t, broker.Admin().CreateTopic(t.Context(), admin.Topic{Name: l.topic, Partitions: 1, Replicas: 1}))
-	command := []string{binary, "selftest", "--database-url", l.url, "--brokers", broker.Addresses()[0], "--scratch-topic", l.topic, "--kills=1"}
+	command := []string{
+		binary, "selftest", "--database-url", l.url, "--brokers", broker.Addresses()[0], "--scratch-topic", l.topic, "--kills=1",
+	}
 	refused := l.start(nil, command...)
 	<-refused.ended
 	r.requireOrderArrives()

@@ -275,8 +275,8 @@ func CachedSequence(f facts.Facts) []Finding {
 	}
 	return []Finding{{
 		Code: problem.SequenceCached, Severity: Warning, Details: []string{"sequence"},
-		Message: fmt.Sprintf("sequence %s has CACHE %d, so sessions insert numbers that relays have already passed, and those events wait for seconds",
-			sequence.Name, sequence.Cache),
+		Message: fmt.Sprintf("sequence %s has CACHE %d, so sessions insert numbers that relays have already passed, "+
+			"and those events wait for seconds", sequence.Name, sequence.Cache),
 		Advice: "give it CACHE 1", Statements: []string{"ALTER SEQUENCE " + sequence.Name + " CACHE 1;"},
 	}}
 }
