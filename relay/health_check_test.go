@@ -11,24 +11,34 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
-// The broker is at its connection limit, only the health check is connected, and a send would hang.
-func TestHealthCheckWaitsForNoSend(t *testing.T) {
+// openBehindProxy returns a relay whose health check is connected to a broker behind the proxy.
+func openBehindProxy(t *testing.T) (*Relay, pipeline.Config, *testnet.KafkaProxy) {
+	t.Helper()
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
 	require.NoError(t, err)
-	defer cluster.Close()
+	t.Cleanup(cluster.Close)
 	proxy := testnet.NewKafkaProxy(t, cluster.ListenAddrs()[0])
 	s, err := settings.Parse(fmt.Appendf(nil, `{version: 2, fleet: {name: orders}, table: {schema: public, name: outbox}, topic: orders,
 		database: {uriFile: /database/uri}, kafka: {bootstrapServers: [%q]}}`, proxy.Address()))
 	require.NoError(t, err)
 	r, err := Open(s, Options{Name: "relay"})
 	require.NoError(t, err)
-	defer r.Close()
+	t.Cleanup(r.Close)
 	config := r.pipelineConfig(0)
 	require.NoError(t, config.CheckBroker(t.Context()))
+	return r, config, proxy
+}
+
+// The broker has reached its connection limit while the relay was idle, and a send would hang.
+func TestHealthCheckWaitsForNoSend(t *testing.T) {
+	r, config, proxy := openBehindProxy(t)
+	require.NoError(t, publish.ConnectOne(t.Context(), r.producers[:r.workers()]))
 
 	proxy.RefuseNewConnections()
 	sentOrRefused := make(chan struct{}, 2)
@@ -40,11 +50,21 @@ func TestHealthCheckWaitsForNoSend(t *testing.T) {
 	})
 	go func() {
 		batch := event.Batch{Events: []event.Event{{ID: "1"}}}
-		_, _ = config.Publishers[0].Publish(t.Context(), batch, event.NewDeadline(time.Now().Add(time.Minute)))
+		_, _ = config.Publishers[1].Publish(t.Context(), batch, event.NewDeadline(time.Now().Add(time.Minute)))
 		sentOrRefused <- struct{}{}
 	}()
 	<-sentOrRefused
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
 	require.NoError(t, config.CheckBroker(ctx))
+}
+
+func TestWorkersBorrowTheHealthChecksConnectionsAsALastResort(t *testing.T) {
+	_, config, proxy := openBehindProxy(t)
+	proxy.RefuseNewConnections()
+
+	batch := event.Batch{Events: []event.Event{{ID: "1"}}}
+	outcomes, err := config.Publishers[0].Publish(t.Context(), batch, event.NewDeadline(time.Now().Add(time.Minute)))
+	require.NoError(t, err)
+	require.Equal(t, event.Published, outcomes[0].Kind)
 }

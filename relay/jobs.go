@@ -228,9 +228,9 @@ func (r *Relay) connectSpare(ctx context.Context) {
 	}
 }
 
-// connectOneWorker keeps a worker of an idle relay connected to Kafka, so that the relay can still
-// publish if the broker begins to refuse new connections. It leaves it to the broker's circuit
-// breaker to report failures.
+// connectOneWorker keeps a worker of an idle relay connected to Kafka, so that batches need not
+// take the health check's connections if the broker begins to refuse new ones. It leaves it to the
+// broker's circuit breaker to report failures.
 func (r *Relay) connectOneWorker(ctx context.Context) {
 	for job.Sleep(ctx, time.Second) == nil {
 		if r.BrokerAvailable() {

@@ -75,8 +75,9 @@ type Relay struct {
 	// A relay has at most one of listener and waker.
 	listener *postgres.Listener
 	waker    *wakeup.Waker
-	// producers has one entry per worker, and one more at the end for health checks. No worker
-	// borrows that one, so that a health check never waits for a send.
+	// producers has one entry per worker, and one more at the end for health checks, so that they
+	// do not wait for a send. Workers borrow that one only if the broker admits none of them, because
+	// the relay could not publish at all otherwise.
 	producers    []*publish.Producer
 	kafkaCluster *publish.ClusterState
 	// hasSent is set by each published batch, and cleared by watchBroker.
@@ -208,9 +209,8 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		Observer: r.observe,
 		Log:      r.log,
 	}
-	ofWorkers := r.producers[:r.workers()]
-	for _, p := range ofWorkers {
-		c.Publishers = append(c.Publishers, publish.NewWorker(p, ofWorkers))
+	for _, p := range r.producers[:r.workers()] {
+		c.Publishers = append(c.Publishers, publish.NewWorker(p, r.producers))
 	}
 	if encode.IsNeeded(s) {
 		c.NewEncoder = func() pipeline.Encoder { return encode.New(s, r.registry) }

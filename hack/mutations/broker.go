@@ -108,8 +108,13 @@ var brokerMutations = []mutation{
 	},
 	{
 		"a health check whose connections a worker borrows",
-		overlay.Change{File: "relay/relay.go", Old: `NewWorker(p, ofWorkers)`, New: `NewWorker(p, r.producers)`},
+		overlay.Change{File: publish + "/worker.go", Old: `return firstConnectedOr(all[0], all).Connect(ctx)`, New: `return ctx.Err()`},
 		test{"relay", "TestHealthCheckWaitsForNoSend"},
+	},
+	{
+		"a relay that stops publishing if the broker has room for only one of its clients",
+		overlay.Change{File: "relay/relay.go", Old: `NewWorker(p, r.producers)`, New: `NewWorker(p, r.producers[:r.workers()])`},
+		test{"relay", "TestWorkersBorrowTheHealthChecksConnectionsAsALastResort"},
 	},
 	{
 		"an outage of one topic that costs attempts by shard",

@@ -79,7 +79,7 @@ func TestBrokerLimitsOfAPartitionThatAppendsAndRefuses(t *testing.T) {
 	}
 }
 
-// Workers never use the connections of the health check, so one of them must have its own.
+// A worker connects before the first batch, so that no batch needs the health check's connections.
 func TestBrokerLimitsOnConnectionsStopNoIdleRelay(t *testing.T) {
 	t.Parallel()
 	f := newQueueFleet(t)
