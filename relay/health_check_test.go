@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -59,12 +60,18 @@ func TestHealthCheckWaitsForNoSend(t *testing.T) {
 	require.NoError(t, config.CheckBroker(ctx))
 }
 
+// Without a database the relay may not send, so the test stops at the request for a producer id.
 func TestWorkersBorrowTheHealthChecksConnectionsAsALastResort(t *testing.T) {
 	_, config, proxy := openBehindProxy(t)
 	proxy.RefuseNewConnections()
+	var hasReachedBroker atomic.Bool
+	proxy.OnRequest(func(name, _ string) {
+		if name == kmsg.InitProducerID.Name() {
+			hasReachedBroker.Store(true)
+		}
+	})
 
 	batch := event.Batch{Events: []event.Event{{ID: "1"}}}
-	outcomes, err := config.Publishers[0].Publish(t.Context(), batch, event.NewDeadline(time.Now().Add(time.Minute)))
-	require.NoError(t, err)
-	require.Equal(t, event.Published, outcomes[0].Kind)
+	_, err := config.Publishers[0].Publish(t.Context(), batch, event.NewDeadline(time.Now().Add(time.Minute)))
+	require.True(t, hasReachedBroker.Load(), "%v", err)
 }
