@@ -120,7 +120,7 @@ func lostSettleResponse(t *testing.T, subject Subject) {
 	})
 	o.WriteURI(t, proxy.URI(o.URI(o.Role)))
 	config := o.Config()
-	config.Database.TLS = settings.TLS{Mode: settings.TLSDisable}
+	config.TLS = settings.TLS{Mode: settings.TLSDisable}
 	seen, r := o.WatchInterference(), fixture{o, subject, database.Open(t, config)}.relay()
 	for range 2 { // After the first failure, a store by shard settles by primary key.
 		o.Insert("a1")
