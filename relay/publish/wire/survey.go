@@ -137,7 +137,7 @@ func (c Config) survey(l *login, servers []string, onAnswer func(Answer)) (ended
 
 // endpointsOf returns nothing for a name that cannot be resolved.
 //
-//nolint:contextcheck // A survey outlasts its caller, so that a late answer still counts.
+//nolint:contextcheck,nolintlint // A survey outlasts its caller. nolintlint misses that this covers the callers.
 func (c Config) endpointsOf(server string, l *login) []endpoint {
 	d := c.dialerFor(l, nil).detached()
 	ctx, end, err := d.beginStep()
