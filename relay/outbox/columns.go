@@ -29,6 +29,8 @@ type Column struct {
 	Writable bool
 	// Unpartitioned is set if the column belongs to an ordinary table, and not to a partitioned one.
 	Unpartitioned bool
+	// HidesVersion is set if the role may not read the system column xmin of the column's table.
+	HidesVersion bool
 	// Virtual is the expression of a virtual generated column.
 	Virtual string
 	// Default is the expression of a default, or of a stored generated column.

@@ -40,7 +40,7 @@ func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 		"Status": l.Columns.Comparable(m.Status), "KeyType": sqlstore.CastName(keyType),
 		"OrderKey": c.orderKey(l, "o."+sqlstore.Quoted(m.Key)), "EarlierKey": c.orderKey(l, "e."+sqlstore.Quoted(m.Key)),
 		"LeaseTime": l.Columns.Time(m.LeaseUntil), "DueTime": l.Columns.Time(m.NextAttemptAt),
-		passesOver: false, listsOnly: false,
+		"HidesVersion": l.Columns[m.ID].HidesVersion, passesOver: false, listsOnly: false,
 	})
 }
 

@@ -13,6 +13,7 @@ SELECT COALESCE(a.attname, '')::text AS name,
        (has_schema_privilege(c.relnamespace, 'USAGE')
            AND has_column_privilege(c.oid, a.attnum, 'UPDATE')) IS TRUE AS writable,
        c.relkind = 'r' AS unpartitioned,
+       has_column_privilege(c.oid, 'xmin', 'SELECT') IS NOT TRUE AS hides_version,
        COALESCE((SELECT pg_get_expr(f.adbin, f.adrelid) FROM pg_attrdef AS f
                  WHERE f.adrelid = c.oid AND f.adnum = a.attnum AND a.attgenerated = 'v'), '') AS virtual,
        COALESCE((SELECT pg_get_expr(f.adbin, f.adrelid) FROM pg_attrdef AS f

@@ -16,7 +16,7 @@ o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{if .Generation}}
 
 -- Leaves out a row that someone has changed since the transaction @version, which is the claim or
 -- its last renewal. This is no part of the guard: the relay counts such rows by repeating the
--- statement with NULL.
-{{define "andUnchanged"}}
-  AND (o.xmin = @version::xid) IS NOT FALSE
+-- statement with NULL. A role with SELECT only on single columns may not read xmin.
+{{define "andUnchanged"}}{{if not .HidesVersion}}
+  AND (o.xmin = @version::xid) IS NOT FALSE{{end}}
 {{- end}}
