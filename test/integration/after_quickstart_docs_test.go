@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -47,5 +48,27 @@ func TestTablesOfTheGuidesServeTheFleetOfTheChecklist(t *testing.T) {
 			l.relay("--database-url", l.urlOf(role), "--delivery", checklist.Delivery, "--drain").requireExit(0, "outbox drained")
 			require.EqualValues(t, 1, l.records())
 		})
+	}
+}
+
+// Each key gets five versions in a row, so that many upserts meet a row whose event is in flight.
+func TestUpsertOfTheGuidePublishesTheLastVersionOfEachKey(t *testing.T) {
+	t.Parallel()
+	term := afterQuickstart(newLaptop(t))
+	term.exec("CREATE UNIQUE INDEX ON outbox (key) WHERE sent_at IS NULL")
+	term.run("relayfleet relay").awaitLog("relay ready")
+	const keys, versions = 20, 5
+	for key := range keys {
+		for version := range versions {
+			names := strings.NewReplacer("order-7", fmt.Sprint("order-", key), "gift", fmt.Sprint(version+1))
+			term.exec(names.Replace(guideBlock(t, "writing/upsert")) + "SELECT pg_sleep(0.005)")
+		}
+	}
+	term.awaitNoRow("true")
+
+	published := term.eventsByKey(term.topic)
+	require.Len(t, published, keys)
+	for key, events := range published {
+		require.JSONEq(t, fmt.Sprintf(`{"note": "%d"}`, versions), events[len(events)-1], key)
 	}
 }
