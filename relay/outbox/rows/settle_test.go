@@ -35,6 +35,16 @@ func withLongTimeouts(d database.Database) postgres.Config {
 // A settle checks the lease after it has obtained the row lock.
 func TestLeaseExpiresWhileSettleWaitsForLock(t *testing.T) {
 	t.Parallel()
+	for name, action := range map[string]event.Action{"sent": event.Sent, "retry": event.Retry, "fail": event.Fail} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			requireStaleAfterWaitForLock(t, action)
+		})
+	}
+}
+
+func requireStaleAfterWaitForLock(t *testing.T, action event.Action) {
+	t.Helper()
 	d := database.New(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	store := openStore(t, d, withLongTimeouts(d))
@@ -46,7 +56,7 @@ func TestLeaseExpiresWhileSettleWaitsForLock(t *testing.T) {
 	}
 	answered := make(chan answer, 1)
 	go func() {
-		settled, err := store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Sent}})
+		settled, err := store.Settle(t.Context(), batch, []event.Settlement{{Action: action}})
 		answered <- answer{settled, err}
 	}()
 	observer := d.Connect(t, database.Owner)
