@@ -18,6 +18,9 @@ type Observation struct {
 	At time.Time
 	// Running is the number of running relays at that poll.
 	Running int
+	// Starting counts those of them whose container is starting or restarting, and Ready the others
+	// that pass their readiness probe.
+	Starting, Ready int
 	// Unpolled is the number of running relays outside the recently polled subsets.
 	Unpolled int
 	// Failure is the most severe error of the relays' last polls, or nil.
@@ -58,6 +61,20 @@ func (o Observation) Newest() (sample Sample, known bool) {
 		}
 	}
 	return sample, known
+}
+
+// AwaitsFirstSample reports whether all relays that respond are still connecting to the table, or
+// have only just done so, and have met no problem.
+func (o Observation) AwaitsFirstSample() bool {
+	for _, a := range o.Responses {
+		r := a.Report
+		isFine := func(h report.Health) bool { return h.Code == problem.OK || h.Code == problem.Unchecked }
+		isRecent := time.Duration(min(r.Database.ForSeconds, r.Schema.ForSeconds))*time.Second < startUpTime
+		if r.State == report.Refusing || !isFine(r.Database) || !isFine(r.Schema) || !isRecent {
+			return false
+		}
+	}
+	return len(o.Responses) > 0
 }
 
 // EventsInDoubt returns the newest total, or nil. During a change of delivery, only some relays
@@ -203,6 +220,11 @@ func (f *fleet) observe(now time.Time, limit time.Duration) Observation {
 			o.Responses = append(o.Responses, last)
 		case now.Sub(r.polledAt) > limit:
 			o.Unpolled++
+		}
+		if r.isStarting {
+			o.Starting++
+		} else if r.isReady {
+			o.Ready++
 		}
 		failures = append(failures, r.failure)
 	}

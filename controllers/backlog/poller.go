@@ -27,6 +27,8 @@ const (
 	MinInterval = 5 * time.Second
 	// validIntervals is how many intervals a report stays valid.
 	validIntervals = 3
+	// startUpTime is how long a healthy relay may take to serve its report, or to take a first sample.
+	startUpTime = 30 * time.Second
 	// tick is how often the poller checks for fleets that are due.
 	tick = 500 * time.Millisecond
 	// maxRequests bounds concurrent requests across all fleets, and so the memory that oversized
@@ -240,6 +242,17 @@ func isRunning(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodRunning && pod.Status.PodIP != "" && pod.DeletionTimestamp.IsZero()
 }
 
+// isStarting reports whether the relay's container has exited or has only just started. The pod's
+// phase stays Running while its container restarts.
+func isStarting(pod *corev1.Pod) bool {
+	for _, c := range pod.Status.ContainerStatuses {
+		if c.Name == resources.ContainerName {
+			return c.State.Running == nil || time.Since(c.State.Running.StartedAt.Time) < startUpTime
+		}
+	}
+	return false
+}
+
 // belongsToDeployment checks the name of the pod's ReplicaSet, because any pod can carry the
 // labels.
 func belongsToDeployment(pod *corev1.Pod, deployment string) bool {
@@ -310,6 +323,7 @@ func (p *Poller) record(t target, pods []corev1.Pod, results map[types.UID]relay
 		} else if latest.last == nil {
 			latest.last = previous.last
 		}
+		latest.isStarting, latest.isReady = isStarting(&pods[i]), isReady(&pods[i])
 		relays[pods[i].UID] = latest
 	}
 	f.polling = false

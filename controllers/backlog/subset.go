@@ -25,6 +25,8 @@ type relay struct {
 	last *Response
 	// failure is the error of the last request.
 	failure error
+	// isStarting and isReady describe the pod at the fleet's last poll.
+	isStarting, isReady bool
 }
 
 // chooseSubset prefers unhealthy relays, so that recovery is seen at once. The others rotate, so a

@@ -232,13 +232,18 @@ var Catalog = []Condition{
 		Summary: "While this condition is not True, the fleet keeps its size. `status.backlog` then shows the last sample, so the real ages may be higher.",
 		Reasons: []Reason{
 			{ReasonSampled, "True", "A relay has sampled the backlog recently.", ""},
-			{ReasonTableNotSampled, "False", "The relays respond, but cannot read the table.", "See [DatabaseReachable](#databasereachable) and [SchemaValid](#schemavalid)."},
+			{
+				ReasonTableNotSampled, "False",
+				"The relays respond, but report a problem with the table or the database, or have no sample 30 s after connecting.",
+				"See [DatabaseReachable](#databasereachable) and [SchemaValid](#schemavalid).",
+			},
 			{
 				ReasonNoRelayAnswers, "False",
-				"Relays are running, but none of them responds to the operator.",
-				"Follow the advice in the message. Your network policies and service mesh must let the operator reach the relays on port 8080.",
+				"Relays have been running for at least 30 s, but none of them responds to the operator.",
+				"Follow the advice in the message. If the relays are ready, " +
+					"check that your [network policies and service mesh](../operations/security.md#network) let the operator reach them on port 8080.",
 			},
-			{ReasonWaitingForRelays, "Unknown", "No relay is running yet.", "See [Available](#available)."},
+			{ReasonWaitingForRelays, "Unknown", "The relays are still starting, or are restarting.", "See [Available](#available)."},
 			{ReasonSuspended, "Unknown", "`spec.suspend` is true.", ""},
 		},
 	},

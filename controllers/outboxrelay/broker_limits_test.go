@@ -97,7 +97,7 @@ func TestWrongTopicIsAWarningWhileOtherTopicsFlow(t *testing.T) {
 		return string(c.Status) + ": " + c.Message
 	}
 	require.Equal(t, "Outage TopicUnavailable", after(10, 0, 0), "nothing has ever flowed")
-	require.Regexp(t, `^False: topic "ordres" does not exist.*no other topic flows`, broker())
+	require.Regexp(t, `^False: topic "ordres" does not exist.*no other events are being published`, broker())
 	require.Equal(t, "Warning TopicUnavailable", after(20, 10, 0))
 	require.Regexp(t, `^True: topic "ordres" does not exist`, broker())
 	require.Equal(t, "Blocked TopicUnavailable", after(20, 10, 3), "later events of the rows' keys wait")

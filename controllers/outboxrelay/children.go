@@ -84,7 +84,7 @@ func (r *reconciler) applySettings(ctx context.Context, s *relayScope) error {
 	s.settings, err = resources.RenderSettings(s.relay)
 	if err != nil {
 		problems := reconciling.Truncate(strings.ReplaceAll(err.Error(), "\n", "; "), maxSettingsProblemsLength)
-		stalled := reconciling.Stalled(conditions.ReasonSettingsInvalid, "the relays would refuse their "+problems+s.runningRelaysNote())
+		stalled := reconciling.Stalled(conditions.ReasonSettingsInvalid, "the spec results in invalid relay "+problems+s.runningRelaysNote())
 		return errors.Join(stalled, r.scaleRunningRelays(ctx, s))
 	}
 	err = r.applier.Apply(ctx, s.relay, resources.ConfigMap(s.relay, s.settings), &corev1.ConfigMap{})

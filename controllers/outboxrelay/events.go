@@ -61,7 +61,7 @@ func (r *reconciler) recordCreated(s *relayScope, job types.UID, created report.
 		record(corev1.EventTypeNormal, "TableCreated", "created "+table)
 	}
 	if created.Additions {
-		record(corev1.EventTypeNormal, "TableCompleted", "created what "+table+" lacked; the Job's log has the statements")
+		record(corev1.EventTypeNormal, "TableCompleted", "added the missing parts of "+table+"; the Job's log has the statements")
 	}
 	if len(created.Publications) > 0 {
 		record(corev1.EventTypeWarning, "SubscribersNeedDDL", describePublications(created.Publications))
@@ -71,7 +71,8 @@ func (r *reconciler) recordCreated(s *relayScope, job types.UID, created report.
 	case created.Replicas == 0:
 		record(corev1.EventTypeNormal, "TopicCreated", "created "+topic)
 	case created.Replicas == 1 && valueOf(s.relay.Spec.Provision.Topic).ReplicationFactor == 0:
-		record(corev1.EventTypeWarning, "TopicCreated", "created "+topic+size+". One replica is this broker's default, and the loss of one broker then loses events: "+
+		record(corev1.EventTypeWarning, "TopicCreated", "created "+topic+size+". The broker's default is a single replica, "+
+			"so losing one broker would lose events: "+
 			"add replicas to the topic, and set spec.provision.topic.replicationFactor")
 	default:
 		record(corev1.EventTypeNormal, "TopicCreated", "created "+topic+size)

@@ -27,7 +27,8 @@ func (r *reconciler) recordClusterMoves(s *relayScope) {
 	record := func(from, to string) {
 		if from != known.previous || to != known.id { // Each relay may report the same move.
 			r.events.Eventf(s.relay, nil, corev1.EventTypeWarning, "KafkaClusterChanged", "Publish",
-				"the fleet has moved from Kafka cluster %q to %q: if that was not meant, suspend it and check spec.kafka.bootstrapServers", from, to)
+				"the fleet has moved from Kafka cluster %q to %q: if you did not intend this, "+
+					"suspend it and check spec.kafka.bootstrapServers", from, to)
 		}
 		known.previous, known.id = from, to
 	}

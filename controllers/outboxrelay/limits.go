@@ -50,7 +50,8 @@ func (r *reconciler) checkFleetLimit(ctx context.Context, s *relayScope) error {
 		return nil
 	}
 	return reconciling.Stalled(conditions.ReasonTooManyFleets, fmt.Sprintf(
-		"the operator serves the %d oldest OutboxRelays of a namespace, and this one is newer: delete another one, or ask for a higher --max-relays-per-namespace",
+		"the operator runs only the %d oldest OutboxRelays in a namespace, and this one is newer: "+
+			"delete another one, or ask for a higher --max-relays-per-namespace",
 		r.limits.Fleets))
 }
 

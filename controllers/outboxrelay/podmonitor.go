@@ -45,7 +45,7 @@ func (r *reconciler) applyPodMonitor(ctx context.Context, s *relayScope) error {
 	case meta.IsNoMatchError(err), apierrors.IsNotFound(err): // The client remembers a kind whose CRD was removed.
 		return reconciling.Stalled(
 			conditions.ReasonPodMonitorUnknown,
-			"the cluster has no kind PodMonitor: install the Prometheus operator, or leave spec.podMonitor out; the relays are not affected",
+			"the PodMonitor CRD is not installed: install the Prometheus operator, or remove spec.podMonitor; the relays are not affected",
 		)
 	case err != nil:
 		return err

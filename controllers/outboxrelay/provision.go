@@ -75,7 +75,7 @@ func (r *reconciler) provision(ctx context.Context, s *relayScope) error {
 }
 
 func provisioned(inputs string) provisioning {
-	return provisioning{metav1.ConditionTrue, conditions.ReasonProvisioned, "what spec.provision names exists", inputs}
+	return provisioning{metav1.ConditionTrue, conditions.ReasonProvisioned, "everything that spec.provision asks for is in place", inputs}
 }
 
 // lacksProvisioned is true if relays miss what another run would make, as in a new database.
@@ -112,7 +112,7 @@ func (s *relayScope) unfinishedProvisioning() provisioning {
 	if failure := s.state.provisionFailure; failure != nil {
 		return provisioning{status: metav1.ConditionFalse, reason: failure.reason, message: failure.message}
 	}
-	message := fmt.Sprintf("Job %q creates what is missing", resources.ProvisionName(s.relay))
+	message := fmt.Sprintf("waiting for Job %q to set up what spec.provision asks for", resources.ProvisionName(s.relay))
 	return provisioning{status: metav1.ConditionFalse, reason: conditions.ReasonProvisioning, message: message}
 }
 
@@ -201,7 +201,7 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	failure.Details, failure.Previous = backlog.ClampDetails(failure.Details), backlog.ClampName(failure.Previous)
 	failure.Refusal = backlog.ClampRefusal(failure.Refusal)
 	remedy := remedies.Provision(&s.relay.Spec, failure)
-	message := fmt.Sprintf("Job %q has failed and will be repeated: %s", job.Name, remedy.Message)
+	message := fmt.Sprintf("Job %q has failed and will be retried: %s", job.Name, remedy.Message)
 	s.recordProvisionFailure(remedy.Reason, message, remedy.Recovery)
 	s.provisioning = s.unfinishedProvisioning()
 	delay := min(max(s.now.Sub(s.state.provisionFailure.since)/4, shortestProvisionDelay), longestProvisionDelay)

@@ -36,21 +36,19 @@ func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) 
 	if meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionBacklogWithinTarget) {
 		limit = target / 2
 	}
+	aboveTarget := fmt.Sprintf("the backlog age has exceeded the target of %.0f s; this clears when it is down to %g s", target, target/2)
 	switch {
 	case sample.Backlog.OldestEligibleAgeSeconds <= limit:
 		set(metav1.ConditionTrue, conditions.ReasonWithinTarget, fmt.Sprintf("the backlog age is within the target of %.0f s", target))
 	case s.observation.Throttled():
-		set(metav1.ConditionFalse, conditions.ReasonRateLimited, fmt.Sprintf(
-			"the broker throttles the relays by a quota, and the backlog age is above the target of %.0f s; the condition recovers at half of it", target))
+		set(metav1.ConditionFalse, conditions.ReasonRateLimited, "a broker quota is throttling the relays, and "+aboveTarget)
 	case s.isRateLimited():
 		set(metav1.ConditionFalse, conditions.ReasonRateLimited, fmt.Sprintf(
-			"events wait for the rate limit of %d a second, and the backlog age is above the target of %.0f s; the condition recovers at half of it",
-			s.relay.Spec.MaxEventsPerSecond, target))
+			"the fleet has reached its rate limit of %d events a second, and %s", s.relay.Spec.MaxEventsPerSecond, aboveTarget))
 	case s.drainsAsPlanned(status, sample.Backlog.OldestEligibleAgeSeconds <= target):
 		set(metav1.ConditionFalse, conditions.ReasonCatchingUp, catchingUpMessage(*status.Scaling.EstimatedDrainSeconds))
 	default:
-		set(metav1.ConditionFalse, conditions.ReasonBacklogOverTarget, fmt.Sprintf(
-			"the backlog age is above the target of %.0f s; the condition recovers at half of it", target))
+		set(metav1.ConditionFalse, conditions.ReasonBacklogOverTarget, aboveTarget)
 	}
 }
 
@@ -107,19 +105,21 @@ func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	case !known || limits.LimitBytes > 0 && b.TableBytes == nil && limits.LimitRows == 0:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has sampled the backlog recently")
 	case limits.LimitRows > 0 && over(counted, limits.LimitRows):
-		set(metav1.ConditionTrue, conditions.ReasonTooManyRows, fmt.Sprintf("more rows wait than spec.backlog.limitRows, %d, allows; the condition recovers at nine tenths of it", limits.LimitRows))
+		set(metav1.ConditionTrue, conditions.ReasonTooManyRows, fmt.Sprintf(
+			"the number of waiting rows has exceeded spec.backlog.limitRows (%d); this clears at 90%% of the limit", limits.LimitRows))
 	case limits.LimitRows > 0 && over(sample.Backlog.EstimatedRows, limits.LimitRows):
 		set(metav1.ConditionTrue, conditions.ReasonTooManyRows, fmt.Sprintf(
-			"by an estimate, more rows wait than spec.backlog.limitRows, %d, allows; the condition recovers at nine tenths of it", limits.LimitRows))
+			"the estimated number of waiting rows has exceeded spec.backlog.limitRows (%d); this clears at 90%% of the limit", limits.LimitRows))
 	case limits.LimitBytes > 0 && b.TableBytes != nil && over(*b.TableBytes, limits.LimitBytes):
 		set(metav1.ConditionTrue, conditions.ReasonTableTooLarge, fmt.Sprintf(
-			"the table is larger than spec.backlog.limitBytes, %d, allows; the condition recovers at nine tenths of it. "+
+			"the table's size has exceeded spec.backlog.limitBytes (%d); this clears at 90%% of the limit. "+
 				"Once a backlog has drained, VACUUM (TRUNCATE) and REINDEX TABLE CONCURRENTLY give its space back", limits.LimitBytes))
 	case limits.LimitRows > 0 && sample.Backlog.Cap > 0 && counted >= sample.Backlog.Cap && sample.Backlog.EstimatedRows == 0:
 		set(metav1.ConditionUnknown, conditions.ReasonCountingStops, fmt.Sprintf(
-			"at least %d rows wait, and counting stops there: spec.backlog.limitRows, %d, cannot be checked; limitBytes can", sample.Backlog.Cap, limits.LimitRows))
+			"the relays stop counting at %d waiting rows, so spec.backlog.limitRows (%d) cannot be checked: lower it, or use limitBytes",
+			sample.Backlog.Cap, limits.LimitRows))
 	default:
-		set(metav1.ConditionFalse, conditions.ReasonWithinLimits, "the backlog is within spec.backlog")
+		set(metav1.ConditionFalse, conditions.ReasonWithinLimits, "the backlog is within the limits in spec.backlog")
 	}
 }
 
@@ -133,12 +133,12 @@ func (s *relayScope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has sampled the backlog recently")
 	case sample.Backlog.Failed > 0 && sample.Backlog.Blocked > 0 && s.relay.Spec.Ordering.OnFailed != string(settings.Skip):
 		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
-			"events are FAILED and wait for an OutboxReplay; later events of their keys are blocked")
+			"some events are FAILED and block later events with the same key: replay or discard them")
 	case sample.Backlog.Failed > 0:
 		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
-			"events are FAILED and wait for an OutboxReplay")
+			"some events are FAILED: replay or discard them")
 	case slices.Contains(status.Limits, limitFailed):
-		set(metav1.ConditionFalse, conditions.ReasonNotRecorded, "the table cannot record FAILED: events are retried indefinitely")
+		set(metav1.ConditionFalse, conditions.ReasonNotRecorded, "the table has no FAILED status, so rejected events are retried indefinitely")
 	default:
 		set(metav1.ConditionFalse, conditions.ReasonNoFailedEvents, "no row is FAILED")
 	}
@@ -200,15 +200,22 @@ func (s *relayScope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionBacklogKnown, value, reason, message)
 	}
 	_, known := s.observation.Newest()
+	// After an outage the condition stays False until there is a sample, to record the recovery.
+	before := valueOf(meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBacklogKnown))
+	hasFailed := before.Reason == conditions.ReasonTableNotSampled
 	switch {
 	case known:
 		set(metav1.ConditionTrue, conditions.ReasonSampled, "a relay has sampled the backlog recently")
+	case s.observation.AwaitsFirstSample() && !hasFailed:
+		set(metav1.ConditionUnknown, conditions.ReasonWaitingForRelays, "the relays are starting, and have not sampled the backlog yet")
 	case len(s.observation.Responses) > 0:
 		set(metav1.ConditionFalse, conditions.ReasonTableNotSampled,
-			"the relays respond but cannot sample the backlog: see DatabaseReachable and SchemaValid"+staleBacklogNote(status.Backlog))
-	case s.observation.Running > 0:
-		set(metav1.ConditionFalse, conditions.ReasonNoRelayAnswers,
-			"no running relay "+pollFailureCause(s.observation.Failure)+staleBacklogNote(status.Backlog))
+			"the relays respond but cannot sample the backlog: see DatabaseReachable, "+
+				"SchemaValid and the relays' logs"+staleBacklogNote(status.Backlog))
+	case s.observation.Running > s.observation.Starting:
+		set(metav1.ConditionFalse, conditions.ReasonNoRelayAnswers, describePollFailure(s.observation)+staleBacklogNote(status.Backlog))
+	case s.observation.Starting > 0:
+		set(metav1.ConditionUnknown, conditions.ReasonWaitingForRelays, "the relays are starting or restarting, and have not reported yet")
 	case s.hasAdoptedRelays || s.unmanagedPod != "":
 		set(metav1.ConditionUnknown, conditions.ReasonWaitingForRelays, "the running relays do not report to this resource")
 	case s.relay.Spec.Suspend:
@@ -222,21 +229,28 @@ func (s *relayScope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 // sample.
 func staleBacklogNote(b *v1alpha1.BacklogStatus) string {
 	if b == nil || b.SampledAt == nil {
-		return "; the size is held"
+		return "; scaling is paused"
 	}
-	return fmt.Sprintf("; status.backlog was sampled at %s, its ages are lower bounds, and the size is held", b.SampledAt.UTC().Format(time.RFC3339))
+	return fmt.Sprintf("; scaling is paused, and status.backlog dates from %s, so the real ages may be higher",
+		b.SampledAt.UTC().Format(time.RFC3339))
 }
 
-// pollFailureCause completes "no running relay ..." with the likely cause.
-func pollFailureCause(failure error) string {
+// describePollFailure says why there is no report. It points to the network only if a relay is
+// ready, because that relay answers the kubelet on the same port.
+func describePollFailure(o backlog.Observation) string {
 	switch {
-	case errors.Is(failure, backlog.ErrMalformed):
-		return "gives a report that this operator can read: spec.image may be too old or too new"
-	case errors.Is(failure, backlog.ErrForeign):
-		return "reports as one of this resource: something else answers at the pods' addresses"
-	case errors.Is(failure, backlog.ErrRefused):
-		return fmt.Sprintf("serves a report on port %d: a proxy or mesh may intercept the request", resources.ReportPort)
+	case errors.Is(o.Failure, backlog.ErrMalformed):
+		return "the operator cannot read the relays' reports: check whether spec.image is too old or too new for it"
+	case errors.Is(o.Failure, backlog.ErrForeign):
+		return "the reports do not come from this fleet's relays: something else answers at the pods' addresses"
+	case errors.Is(o.Failure, backlog.ErrRefused):
+		return fmt.Sprintf("the operator's requests to the relays on port %d get an HTTP error: "+
+			"check whether a proxy or service mesh intercepts them",
+			resources.ReportPort)
+	case o.Ready == 0:
+		return fmt.Sprintf("no relay is ready, and none answers the operator on port %d: check the pods' events and logs", resources.ReportPort)
 	default:
-		return fmt.Sprintf("answers the operator on port %d: a network policy or a mesh may forbid it", resources.ReportPort)
+		return fmt.Sprintf("relays are ready, but the operator's requests to port %d get no answer: "+
+			"check that your network policies and service mesh allow them", resources.ReportPort)
 	}
 }

@@ -43,8 +43,8 @@ func (s *relayScope) setLeaseSafe(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported latencies yet")
 	case *status.Lease.ShortestSafeSeconds > int64(chosen):
 		set(metav1.ConditionFalse, conditions.ReasonLeaseTooShort, fmt.Sprintf(
-			"a slow batch takes longer than the lease of %d s and may be published twice: copy status.lease.shortestSafeSeconds "+
-				"into spec.leaseDurationSeconds, or fix the slow step that status.lease shows", chosen))
+			"a slow batch takes longer than the lease of %d s and may be published twice: set spec.leaseDurationSeconds "+
+				"to at least status.lease.shortestSafeSeconds, or fix the slow step that status.lease shows", chosen))
 	default:
 		set(metav1.ConditionTrue, conditions.ReasonLeaseLongEnough, fmt.Sprintf("the lease of %d s covers the measured latencies and process stalls", chosen))
 	}

@@ -53,10 +53,11 @@ func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 	t, schema := status.Topic, schemaHealth(s.observation)
 	switch {
 	case schema.code == problem.SequenceBehind || schema.code == problem.ColumnsMistyped && remedies.IsAboutSequence(&s.relay.Spec, schema.details):
-		set(metav1.ConditionFalse, conditions.ReasonSequenceNotRising, "the numbers that order the events of table "+remedies.TableName(&s.relay.Spec)+
-			" may not rise, so relays claim nothing: see the condition SchemaValid")
+		set(metav1.ConditionFalse, conditions.ReasonSequenceNotRising, "the ordering column of table "+remedies.TableName(&s.relay.Spec)+
+			" is not guaranteed to increase, so the relays do not publish: see the condition SchemaValid")
 	case s.relay.Spec.EffectiveTopic() == "":
-		set(metav1.ConditionUnknown, conditions.ReasonTopicsOfRows, "rows name their topics, whose partition counts are not monitored")
+		set(metav1.ConditionUnknown, conditions.ReasonTopicsOfRows, "each row chooses its own topic, "+
+			"and relays do not check those topics for added partitions")
 	case t == nil:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported yet how many partitions "+remedies.TopicName(&s.relay.Spec)+" has")
 	case t.PartitionsAddedAt != nil && s.now.Before(t.PartitionsAddedAt.Add(repartitionWindow)):
@@ -66,8 +67,9 @@ func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 				"a key before an older one; let consumers catch up (the condition recovers after an hour)",
 			remedies.TopicName(&s.relay.Spec), valueOf(t.PartitionsBefore), valueOf(t.Partitions)))
 	case slices.Contains(s.observation.Findings(), problem.SequenceUnverified):
-		set(metav1.ConditionUnknown, string(problem.SequenceUnverified), "relays cannot verify that the numbers of table "+remedies.TableName(&s.relay.Spec)+
-			" rise: grant SELECT on its sequence, and see relayfleet schema check")
+		set(metav1.ConditionUnknown, string(problem.SequenceUnverified),
+			"relays cannot verify that the ordering column of table "+remedies.TableName(&s.relay.Spec)+
+				" increases with every insert: grant SELECT on its sequence, or run relayfleet schema check for other causes")
 	default:
 		noun := "partitions"
 		if valueOf(t.Partitions) == 1 {

@@ -31,7 +31,7 @@ func TestTemplateWithoutAColumnIsTheFleetsTopic(t *testing.T) {
 	t.Parallel()
 	for template, want := range map[string][2]string{
 		"orders":          {conditions.ReasonPartitionsAdded, `topic "orders" has grown from 3 to 6 partitions`},
-		"orders.{region}": {conditions.ReasonTopicsOfRows, "rows name their topics"},
+		"orders.{region}": {conditions.ReasonTopicsOfRows, "each row chooses its own topic"},
 	} {
 		s := &relayScope{now: time.Now(), relay: &v1alpha1.OutboxRelay{Spec: v1alpha1.OutboxRelaySpec{
 			TopicFrom: &v1alpha1.TopicFrom{Template: template}, Ordering: v1alpha1.Ordering{Mode: v1alpha1.OrderingKey},

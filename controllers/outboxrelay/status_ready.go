@@ -46,7 +46,7 @@ func (s *relayScope) setReady(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionFalse, conditions.ReasonPodsRefused, children.PodsRefused(s.deployment))
 	case s.deployment != nil && isStuck(s.deployment):
 		set(metav1.ConditionFalse, conditions.ReasonRelaysNotReady,
-			fmt.Sprintf("no relay becomes ready: look at the pods of Deployment %q", s.deployment.Name))
+			fmt.Sprintf("no relay has become ready: look at the pods of Deployment %q", s.deployment.Name))
 	default:
 		set(metav1.ConditionFalse, conditions.ReasonRelaysNotReady, "no relay is ready yet")
 	}
@@ -102,7 +102,7 @@ func (s *relayScope) whyRelaysAreStalled() (reason, message string) {
 		}
 	}
 	if len(problems) == 0 && s.problem == nil && specAge >= misconfiguredPatience && s.isRolloutStuck() {
-		return conditions.ReasonRolloutStuck, fmt.Sprintf("no new relay becomes ready: look at the pods of Deployment %q", s.deployment.Name)
+		return conditions.ReasonRolloutStuck, fmt.Sprintf("no new relay has become ready: look at the pods of Deployment %q", s.deployment.Name)
 	}
 	return "", ""
 }
@@ -130,7 +130,7 @@ func (s *relayScope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	case arePodsRefused(s.deployment):
 		set(conditions.ReasonPodsRefused, children.PodsRefused(s.deployment)+s.previousRelaysNote())
 	default:
-		set(conditions.ReasonRolloutInProgress, "the relays are being updated to the current template"+s.previousRelaysNote())
+		set(conditions.ReasonRolloutInProgress, "relays with the current spec are being rolled out"+s.previousRelaysNote())
 	}
 }
 

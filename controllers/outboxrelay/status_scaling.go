@@ -56,25 +56,27 @@ func (s *relayScope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
 	case scaling.Suspended:
 		set(metav1.ConditionFalse, conditions.ReasonSuspended, "spec.suspend is true: the fleet is scaled to zero")
 	case scaling.Manual:
-		message := "spec.replicas is the size"
+		message := "spec.replicas sets the number of relays"
 		if s.relay.Spec.Replicas == nil {
-			message += ", and is not set: the size stays as it is, and a HorizontalPodAutoscaler has no initial size"
+			message += ", but is not set: the fleet keeps its size, and a HorizontalPodAutoscaler has no size to start from"
 		}
 		set(metav1.ConditionTrue, conditions.ReasonManual, message)
 	case scaling.SampleUnavailable:
-		set(metav1.ConditionUnknown, string(s.decision.Reason), "no relay has reported the backlog recently: the size is held")
+		set(metav1.ConditionUnknown, string(s.decision.Reason), "scaling is paused, because no relay has reported the backlog recently")
 	case scaling.DatabaseUnavailable:
-		set(metav1.ConditionFalse, string(s.decision.Reason), "no relay can use the database: the size is held, more relays could not help")
+		set(metav1.ConditionFalse, string(s.decision.Reason), "scaling is paused, because no relay can use the database")
 	case scaling.TableOwnedBy, scaling.RelaysOfBefore:
-		set(metav1.ConditionFalse, string(s.decision.Reason), "the relays wait for the table: see TableOwned and Reconciling")
+		set(metav1.ConditionFalse, string(s.decision.Reason), "scaling is paused until other relays release the table: "+
+			"see TableOwned and Reconciling")
 	case scaling.BrokerUnavailable:
-		set(metav1.ConditionFalse, string(s.decision.Reason), "the broker, a partition or the schema registry is unavailable: the size is held, more relays could not help")
+		set(metav1.ConditionFalse, string(s.decision.Reason), "scaling is paused, because the broker, "+
+			"a partition or the schema registry is unavailable")
 	case scaling.CredentialsInvalid:
-		set(metav1.ConditionFalse, string(s.decision.Reason), "the relays' credentials are missing or refused: the size is held, more relays could not help")
+		set(metav1.ConditionFalse, string(s.decision.Reason), "scaling is paused, because the relays' credentials are missing or refused")
 	default:
-		message := "the size follows the backlog"
+		message := "the number of relays follows the backlog"
 		if s.relay.Spec.Replicas != nil {
-			message += "; spec.replicas is ignored in mode Auto: leave it out, or write scaling.mode: Manual"
+			message += "; spec.replicas is ignored in mode Auto: remove it, or set scaling.mode to Manual"
 		}
 		set(metav1.ConditionTrue, conditions.ReasonFollowingBacklog, message)
 	}
@@ -87,7 +89,7 @@ func (s *relayScope) setScalingLimited(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, conditions.ReasonWithinLimits, "no limit applies to the recommended size")
 	default:
 		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionTrue, string(limit),
-			"status.scaling.recommendedReplicas says how many relays there would be without this limit")
+			"a limit overrides the recommended number of relays, which is in status.scaling.recommendedReplicas")
 	}
 }
 

@@ -102,10 +102,10 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction && isUnprotected:
 		set(metav1.ConditionUnknown, conditions.ReasonDestinationUnprotected, "the destination of "+table+" is not protected: "+s.protectionAdvice())
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction:
-		set(metav1.ConditionUnknown, conditions.ReasonNotProven, "behind a pooler in transaction mode no relay can lock "+table+
-			" for its fleet: make sure that no other fleet uses it")
+		set(metav1.ConditionUnknown, conditions.ReasonNotProven, "relays cannot lock "+table+
+			" through a pooler in transaction mode: make sure that no other fleet uses it")
 	case h.code == problem.Unchecked:
-		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported a check yet")
+		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has checked yet which fleet owns the table")
 	case h.code == problem.TableNotOwned:
 		set(metav1.ConditionUnknown, string(problem.TableNotOwned), ownershipMessage(spec, h))
 	case seen.OtherFleet != nil:
@@ -126,14 +126,15 @@ func (s *relayScope) takeoverNote() string {
 	if s.isProtectionInEffect() {
 		return "; it can take over only with the same destination, or with spec.destination.replaces"
 	}
-	return "; the destination is not protected, so it takes over when this fleet stops, whatever its topic"
+	return "; the destination is not protected, so that fleet will take over when this one stops, even if it has a different topic"
 }
 
 func (s *relayScope) protectionAdvice() string {
 	if s.observation.IgnoresDestination() {
-		return "the relays' image is too old for spec.destination, so update spec.image or remove it"
+		return "the relays' image is too old for spec.destination, so update or unset spec.image"
 	}
-	return "the relays cannot write the table relayfleet_destination, which relayfleet schema apply --role ROLE creates and grants"
+	return "the relays cannot write to the table relayfleet_destination; " +
+		"run relayfleet schema apply --role ROLE to create it and grant access"
 }
 
 // waitsForPreviousRelays is part of a rollout, not an outage: the previous relays still publish.

@@ -99,15 +99,18 @@ func (r *reconciler) createJob(ctx context.Context, s *replayScope) error {
 	}
 	if s.relay == nil {
 		return reconciling.Waiting(conditions.ReasonRelayMissing, fmt.Sprintf(
-			"there is no OutboxRelay %q in this namespace: create it, or delete this replay and write another", s.replay.Spec.Relay.Name))
+			"there is no OutboxRelay %q in this namespace: create it, "+
+				"or delete this replay and create one with the right name", s.replay.Spec.Relay.Name))
 	}
 	if !resources.RecordsFailed(s.relay) {
 		return reconciling.Stalled(conditions.ReasonNotRecorded, fmt.Sprintf(
-			"the table of OutboxRelay %q cannot record FAILED, which a replay, republish, discard or mark needs: map mapping.statuses.failed there", s.relay.Name))
+			"the table of OutboxRelay %q has no FAILED status, which every OutboxReplay needs: "+
+				"set spec.mapping.statuses.failed in that OutboxRelay", s.relay.Name))
 	}
 	rendered, err := resources.RenderReplay(s.relay, s.replay)
 	if err != nil {
-		return reconciling.Stalled(conditions.ReasonSettingsInvalid, reconciling.Truncate("the replay would refuse its "+strings.ReplaceAll(err.Error(), "\n", "; "), reconciling.MaxCauseLength))
+		message := "the spec results in invalid replay " + strings.ReplaceAll(err.Error(), "\n", "; ")
+		return reconciling.Stalled(conditions.ReasonSettingsInvalid, reconciling.Truncate(message, reconciling.MaxCauseLength))
 	}
 	// This fails if the ServiceAccount is foreign: a replay must not run under it.
 	if err := r.applier.Apply(ctx, s.relay, resources.ServiceAccount(s.relay), &corev1.ServiceAccount{}); err != nil {

@@ -56,9 +56,9 @@ func (r *reconciler) readProgress(ctx context.Context, s *replayScope) error {
 	s.progress = s.state.recentProgress(s.job.UID, s.now, 3*r.interval)
 	if ended := s.job.Status.CompletionTime; isComplete(s.job) && ended != nil && (s.progress == nil || !s.progress.Done) && s.now.Sub(ended.Time) < resultTimeout {
 		if !s.replay.Spec.Execute {
-			return reconciling.Waiting(conditions.ReasonCounting, "the dry run has ended, and its result is on the way")
+			return reconciling.Waiting(conditions.ReasonCounting, "the dry run has ended, and the operator is waiting for its result")
 		}
-		return reconciling.Waiting(conditions.ReasonRunning, "the replay has ended, and its result is on the way")
+		return reconciling.Waiting(conditions.ReasonRunning, "the replay has ended, and the operator is waiting for its result")
 	}
 	return nil
 }

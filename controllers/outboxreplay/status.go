@@ -54,7 +54,8 @@ func (s *replayScope) summary() summary {
 	case s.hasEnded():
 		return s.finalSummary()
 	case s.replay.Spec.Suspend && s.job != nil && s.job.Status.Active > 0:
-		return summary{phaseProgressing, conditions.ReasonSuspending, "spec.suspend is true: the replay ends its batch and stops"}
+		return summary{phaseProgressing, conditions.ReasonSuspending, "spec.suspend is true: " +
+			"the replay is finishing its batch, and will then stop"}
 	case s.replay.Spec.Suspend:
 		return summary{phaseSuspended, conditions.ReasonSuspended, "spec.suspend is true: set it to false to continue with the remaining rows"}
 	case s.job != nil && isSuspended(s.job):
@@ -66,7 +67,7 @@ func (s *replayScope) summary() summary {
 	case s.progress == nil && (s.job == nil || s.job.Status.Ready == nil || *s.job.Status.Ready == 0):
 		return summary{phaseProgressing, conditions.ReasonStarting, fmt.Sprintf("the pod of Job %q has not started yet", resources.ReplayName(s.replay))}
 	case !s.replay.Spec.Execute:
-		return summary{phaseProgressing, conditions.ReasonCounting, "the dry run counts the selected rows, and changes none"}
+		return summary{phaseProgressing, conditions.ReasonCounting, "the dry run is counting the selected rows without changing them"}
 	case s.replay.Spec.MarkFailed:
 		return summary{phaseProgressing, conditions.ReasonRunning, "rows are being marked as FAILED: status.marked says how many"}
 	case s.replay.Spec.Discard:
@@ -85,7 +86,8 @@ func successSummary(spec v1alpha1.OutboxReplaySpec) summary {
 	case spec.Execute && spec.Discard:
 		return summary{phaseComplete, conditions.ReasonDiscarded, "the discard is complete: status.discarded says how many rows have moved into the table relayfleet_replay"}
 	case spec.Execute:
-		return summary{phaseComplete, conditions.ReasonReplayed, "the replay is complete: status.replayed says how many rows wait for publication again, or have been published"}
+		return summary{phaseComplete, conditions.ReasonReplayed, "the replay is complete: " +
+			"status.replayed says how many rows were handed back to the relays for publishing"}
 	case spec.Discard:
 		return summary{phaseDryRunDone, conditions.ReasonDryRun, "status.selected says how many rows match: set execute: true to discard them"}
 	default:
@@ -123,10 +125,12 @@ func (s *replayScope) finalSummary() summary {
 	}
 	for _, c := range s.job.Status.Conditions {
 		if c.Type == batchv1.JobFailed && c.Reason == batchv1.JobReasonDeadlineExceeded {
-			return summary{phaseStalled, conditions.ReasonDeadlineExceeded, "activeDeadlineSeconds is exceeded: raise it to continue with the remaining rows"}
+			return summary{phaseStalled, conditions.ReasonDeadlineExceeded, "the replay has run out of time: " +
+				"raise spec.activeDeadlineSeconds to continue with the remaining rows"}
 		}
 	}
-	return summary{phaseStalled, conditions.ReasonReplayFailed, fmt.Sprintf("the pods of Job %q fail: see their logs, and delete the Job to continue with the remaining rows", s.job.Name)}
+	return summary{phaseStalled, conditions.ReasonReplayFailed, fmt.Sprintf("the pods of Job %q have failed: "+
+		"see their logs, and delete the Job to continue with the remaining rows", s.job.Name)}
 }
 
 // waitingSummary explains why a running replay makes no progress.

@@ -120,12 +120,14 @@ func shardsNeedSession(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 func mistypedSequenceOrFilter(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	switch {
 	case IsAboutSequence(spec, details) && spec.EffectiveOrderingMode() == v1alpha1.OrderingNone:
-		return "claims by shard need a NOT NULL integer in table " + TableName(spec) + " that rises: relayfleet schema check says what to change"
+		return "claims by shard need a NOT NULL integer column in table " + TableName(spec) +
+			" that increases with every insert: relayfleet schema check says what to change"
 	case IsAboutSequence(spec, details):
-		return "ordering by key needs a NOT NULL integer in table " + TableName(spec) +
-			" that one rising sequence fills, with CACHE 1 and NO CYCLE: relayfleet schema check says what to change"
+		return "ordering by key needs a NOT NULL integer column in table " + TableName(spec) +
+			" that is filled by one ascending sequence with CACHE 1 and NO CYCLE: relayfleet schema check says what to change"
 	case slices.Equal(details, []string{"filter"}):
-		return "the type of the column of spec.mapping.filter in table " + TableName(spec) + " is unsupported, or refuses a value: relayfleet schema check names it"
+		return "the column that spec.mapping.filter names in table " + TableName(spec) +
+			" has an unsupported type, or cannot hold one of the filter's values: relayfleet schema check says which"
 	}
 	return ""
 }
@@ -134,7 +136,7 @@ func unreadableSequence(spec *v1alpha1.OutboxRelaySpec, details []string) string
 	if !IsAboutSequence(spec, details) {
 		return ""
 	}
-	return "the database user may not read the sequence that orders table " + TableName(spec) + ": grant SELECT on it"
+	return "the database user is not allowed to read the sequence of the ordering column of table " + TableName(spec) + ": grant SELECT on it"
 }
 
 // IsAboutSequence reports whether the details name the column that orders the events of a key or

@@ -118,7 +118,7 @@ func sessionList(preposition string, details []string) string {
 func ownerName(details []string) string {
 	switch {
 	case len(details) == 0:
-		return "another fleet, of another namespace or cluster or without an operator,"
+		return "another fleet (in another namespace or cluster, or run without an operator)"
 	case strings.Contains(details[0], "/"):
 		return report.DescribeFleet(details[0])
 	default:
@@ -154,7 +154,7 @@ func brokerList(spec *v1alpha1.OutboxRelaySpec) string {
 // TopicName names the spec's topic in a message.
 func TopicName(spec *v1alpha1.OutboxRelaySpec) string {
 	if spec.EffectiveTopic() == "" {
-		return "the topics that rows name"
+		return "the topics named in the rows"
 	}
 	return fmt.Sprintf("topic %q", spec.EffectiveTopic())
 }
@@ -170,7 +170,7 @@ func RegistryName(spec *v1alpha1.OutboxRelaySpec) string {
 func requiredSubjects(spec *v1alpha1.OutboxRelaySpec) string {
 	subjects := resources.RequiredSubjects(spec)
 	if len(subjects) != 1 {
-		return "one of the subjects of spec.topic and spec.schemaRegistry.versions, which the relays' logs name"
+		return "a subject needed for spec.topic or spec.schemaRegistry.versions (the relays' logs say which)"
 	}
 	if version, isPinned := spec.SchemaRegistry.Versions[subjects[0]]; isPinned {
 		return fmt.Sprintf("version %d of subject %.300q", version, subjects[0])

@@ -67,7 +67,7 @@ func TestPresetMismatchNamesOnlyAKnownPreset(t *testing.T) {
 func TestProvisionSaysWhyATableIsNotCreated(t *testing.T) {
 	t.Parallel()
 	failure := report.ProvisionFailure{Step: report.StepTable, Code: problem.TableMissing, Details: []string{"partition_key"}}
-	require.Contains(t, Provision(&v1alpha1.OutboxRelaySpec{}, failure).Message, "differs from its preset in partition_key")
+	require.Contains(t, Provision(&v1alpha1.OutboxRelaySpec{}, failure).Message, "but spec.mapping changes partition_key")
 }
 
 func TestRemediesByShard(t *testing.T) {

@@ -31,13 +31,13 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 	}
 	switch {
 	case f.Step == report.StepSameDatabase:
-		return failed(problem.NeedsUser, "spec.provision.table.ownerURIFrom names another database than spec.database: correct one of them")
+		return failed(problem.NeedsUser, "spec.provision.table.ownerURIFrom and spec.database point to different databases: correct one of them")
 	case f.Code == problem.DestinationProtected && f.Refusing != nil:
 		return Remedy{string(f.Code), problem.NeedsUser, Refusal(spec, "", f.Refusal)} // A Job reports its fleet's name.
 	case f.Code == problem.DestinationProtected:
 		return Remedy{string(f.Code), problem.NeedsUser, unnamedPredecessor(spec, f)}
 	case f.Step == report.StepTopic && f.Code == problem.TopicForbidden:
-		return failed(problem.Misconfigured, "the fleet's login may not create "+TopicName(spec)+": grant Create on it")
+		return failed(problem.Misconfigured, "the fleet's Kafka user is not allowed to create "+TopicName(spec)+": grant Create on it")
 	case f.Step == report.StepTopic:
 		return failed(problem.Misconfigured, "the broker refuses to create "+TopicName(spec)+": check that spec.provision.topic asks for no more replicas than there are brokers"+seeJobLog)
 	case f.Step == report.StepBroker && problem.Broker.Has(f.Code):
@@ -47,7 +47,8 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 	case f.Step == report.StepTable && f.Code == problem.TableMissing && !slices.Contains(f.Details, problem.DetailCrashes):
 		return failed(problem.NeedsUser, "table "+TableName(spec)+" cannot be created: "+whyNotCreated(f.Details)+seeJobLog)
 	case f.Step != report.StepDatabase && f.Code == problem.PermissionDenied:
-		return failed(problem.Misconfigured, fmt.Sprintf("the login may not create, change or grant table %s: name its owner in spec.provision.table.ownerURIFrom%s", TableName(spec), seeJobLog))
+		return failed(problem.Misconfigured, fmt.Sprintf("the database user is not allowed to create or alter table %s, "+
+			"or to grant access to it: give the owner's login in spec.provision.table.ownerURIFrom%s", TableName(spec), seeJobLog))
 	case f.Step != report.StepDatabase && problem.Database.Has(f.Code) && f.Code != problem.DatabaseFailed:
 		return asForOwner(problem.Database.Row(f.Code), spec, f.Details)
 	case f.Step == report.StepDatabase && problem.Database.Has(f.Code):
@@ -55,7 +56,7 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 	case problem.Schema.Has(f.Code):
 		return asForRelays(problem.Schema)
 	default:
-		return failed(problem.Misconfigured, "what spec.provision names could not be created"+seeJobLog)
+		return failed(problem.Misconfigured, "the table or topic in spec.provision could not be created"+seeJobLog)
 	}
 }
 
@@ -63,9 +64,9 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 // image reports none.
 func whyNotCreated(details []string) string {
 	if len(details) == 0 || slices.Contains(details, problem.DetailJournal) {
-		return "that needs a free name, and a preset whose columns spec.mapping does not change"
+		return "its name must not be taken, and spec.mapping must not change the preset's columns"
 	}
-	return "only the table of a preset can be, and spec.mapping differs from its preset in" + columnList(details)
+	return "the Job can only create a preset's own columns, but spec.mapping changes" + columnList(details)
 }
 
 func unnamedPredecessor(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) string {
@@ -73,8 +74,8 @@ func unnamedPredecessor(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailur
 	if f.Step == report.StepTopic {
 		field, missing = "topic", TopicName(spec)
 	}
-	return fmt.Sprintf("%[1]s does not exist, and is not created, because the fleet has published with %[2]s %[3]q: "+
-		"correct spec.%[2]s, or to replace that %[2]s on purpose, write spec.destination.replaces: {%[2]s: %[3]q}", missing, field, f.Previous)
+	return fmt.Sprintf("%[1]s does not exist, and the Job will not create it, because the fleet has already published with %[2]s %[3]q: "+
+		"correct spec.%[2]s, or if you mean to replace that %[2]s, set spec.destination.replaces: {%[2]s: %[3]q}", missing, field, f.Previous)
 }
 
 func existingRows(spec *v1alpha1.OutboxRelaySpec) string {
@@ -82,7 +83,7 @@ func existingRows(spec *v1alpha1.OutboxRelaySpec) string {
 	if table := spec.Provision.Table; table != nil && table.ExistingRows == "Skip" {
 		choice = "Skip is not applied a second time, so set spec.provision.table.existingRows to Publish, or run relayfleet schema apply --existing-rows skip"
 	}
-	return "table " + TableName(spec) + " holds rows that may have been published, so it was not changed: " + choice
+	return "table " + TableName(spec) + " holds rows that may already have been published, so the Job has not changed it: " + choice
 }
 
 // asForOwner names the Secret of the table's owner, if the Job has logged in with that.

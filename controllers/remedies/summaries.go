@@ -55,7 +55,7 @@ func RefusingTopics(topics []report.RefusingTopic) string {
 func HeldBackByTopics(spec *v1alpha1.OutboxRelaySpec, topics []report.RefusingTopic) string {
 	message := problem.Publishing.Row(problem.RowsNotServed).Message + ": " + cmp.Or(topicList(topics), "partitions have refused records")
 	if spec.Delivery == v1alpha1.DeliveryExactlyOnce {
-		message += "; with ExactlyOnce, a batch that may have been appended there holds back the other keys of its shards"
+		message += "; with ExactlyOnce, a batch whose outcome is unknown also blocks the other keys in its shards"
 	}
 	return message
 }
@@ -63,9 +63,9 @@ func HeldBackByTopics(spec *v1alpha1.OutboxRelaySpec, topics []report.RefusingTo
 // WrongTopics names the missing or forbidden topics of rows.
 func WrongTopics(topics []report.RefusingTopic, doOthersFlow bool) string {
 	if doOthersFlow {
-		return topicList(topics) + ": the rows that name such a topic wait and are retried, while other topics flow"
+		return topicList(topics) + ": events for such a topic wait and are retried, while events for other topics are published"
 	}
-	return topicList(topics) + ": the rows that name such a topic wait and are retried, and no other topic flows"
+	return topicList(topics) + ": events for such a topic wait and are retried, and no other events are being published"
 }
 
 func topicList(topics []report.RefusingTopic) string {
@@ -127,7 +127,8 @@ func NotPublishing(spec *v1alpha1.OutboxRelaySpec, p report.Publishing) (reason,
 	case isCausedByWarning:
 		return string(p.Code), symptom + WarningsNote([]problem.Code{p.Cause})
 	case p.Code == problem.ShardWithoutOwner:
-		return string(p.Code), symptom + ": look for a session that keeps its advisory lock, as behind a pooler that does not run DISCARD ALL"
+		return string(p.Code), symptom + ": look for a session that still holds the shard's advisory lock, " +
+			"for example in a pooler that does not run DISCARD ALL"
 	}
 	return conditions.ReasonCauseUnknown, symptom + ", and the cause is unknown: see the relays' logs"
 }

@@ -22,7 +22,7 @@ var managerLabels = labels.Set{labelName: "relayfleet", labelComponent: "manager
 
 // NetworkPolicy admits the operator to the report port and the monitoring namespace to the metrics
 // port. Egress stays open, because a policy cannot select databases and brokers by host name.
-// Kubelet probes are always allowed.
+// Kubelet probes need no rule, except in Istio's ambient mode (docs/operations/security.md).
 func NetworkPolicy(relay *v1alpha1.OutboxRelay, operatorNamespace string) *applynetworkingv1.NetworkPolicyApplyConfiguration {
 	// Namespace and pod selector share one peer so that both must match.
 	operator := applynetworkingv1.NetworkPolicyPeer().

@@ -60,7 +60,7 @@ func (c Caps) byOperator(d Decision) Decision {
 	// An equally low maxReplicas is reported as the user's limit.
 	if d.Recommended > c.Operator && (d.Reason == Manual || c.MaxReplicas > c.Operator) {
 		if d.LimitedBy == "" {
-			d.Message += "; the operator allows a fleet " + relays(c.Operator)
+			d.Message += "; the operator limits each fleet to " + relays(c.Operator)
 		}
 		d.LimitedBy = LimitOperator
 	}

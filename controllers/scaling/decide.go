@@ -76,7 +76,8 @@ func Decide(now time.Time, policy Policy, sample Sample, history History) Decisi
 	// A size outside the bounds means that the user changed them, so no hold applies.
 	if bounded := policy.clamp(in.current); bounded != sample.Current {
 		return Decision{Desired: bounded, Recommended: bounded, Reason: WithinBounds, Message: fmt.Sprintf(
-			"from %d to %s: minimum %d, maximum %d", in.current, relays(bounded), policy.MinReplicas, policy.maxSize())}
+			"scaling from %d to %s to stay between the minimum of %d and the maximum of %d",
+			in.current, relays(bounded), policy.MinReplicas, policy.maxSize())}
 	}
 	in.wanted = in.current
 	if sample.fresh(now, policy) && !sample.outage() {
@@ -177,12 +178,13 @@ func (in input) peakRequired() int32 {
 func (in input) change() verdict {
 	switch {
 	case in.grows():
-		return in.recommend(in.wanted, BacklogOverTarget, "from %d to %s", in.current, relays(in.wanted))
+		return in.recommend(in.wanted, BacklogOverTarget, "scaling from %d to %s", in.current, relays(in.wanted))
 	case in.reverts():
-		return in.recommend(in.wanted, ScaleUpIneffective, "more relays did not publish more, so the size goes from %d back to %d", in.current, in.wanted)
+		return in.recommend(in.wanted, ScaleUpIneffective, "the added relays did not increase throughput, "+
+			"so the size goes from %d back to %d", in.current, in.wanted)
 	case in.shrinks():
 		to := max(in.wanted, in.peakRequired())
-		return in.recommend(to, BacklogLow, "from %d to %s", in.current, relays(to))
+		return in.recommend(to, BacklogLow, "scaling from %d to %s", in.current, relays(to))
 	default:
 		return in.stay()
 	}
@@ -198,7 +200,8 @@ func (in input) stay() verdict {
 	case isWithinTarget:
 		return in.hold(WithinTarget, "a size of %d is enough", in.current)
 	case b.keepsUp():
-		return in.hold(WithinTarget, "a size of %d is enough, because the relays have time to spare: the oldest row was old when it arrived, or waits for something else", in.current)
+		return in.hold(WithinTarget, "a size of %d is enough, because the relays have time to spare: "+
+			"the oldest row was already old when it arrived, or is delayed by something else", in.current)
 	case in.drainsWithin(in.policy.CatchUp):
 		left, _ := in.load.drain()
 		return in.hold(CatchingUp, "the backlog clears in %s, and the size stays %d", seconds(left), in.current)
@@ -228,10 +231,10 @@ func (in input) explain(v verdict) string {
 		if !in.history.BehindSince.IsZero() {
 			published = in.load.throughput
 		}
-		facts += fmt.Sprintf("; %.0f events/min arrive, %.0f are published", in.load.recentArrivals*60, published*60)
+		facts += fmt.Sprintf("; %.0f events/min arrive and %.0f are published", in.load.recentArrivals*60, published*60)
 	}
 	if in.load.known && in.history.PerRelay > 0 && (in.required <= v.recommended || in.grows() && !in.sample.isLimited()) {
-		facts += fmt.Sprintf(", which takes %s", relays(in.required))
+		facts += fmt.Sprintf("; this load needs %s", relays(in.required))
 	}
 	return v.message + " (" + facts + ")"
 }
@@ -266,7 +269,7 @@ func DecideManual(current int32, replicas *int32, auto Decision) Decision {
 		d.Message = fmt.Sprintf("scaling mode Manual: spec.replicas is %d", d.Desired)
 	}
 	if auto.Recommended != d.Desired {
-		d.Message += fmt.Sprintf("; mode Auto would have %d (%s)", auto.Recommended, auto.Reason)
+		d.Message += fmt.Sprintf("; mode Auto would choose %d (%s)", auto.Recommended, auto.Reason)
 	}
 	return d
 }

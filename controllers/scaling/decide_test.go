@@ -71,44 +71,44 @@ func TestDecide(t *testing.T) {
 		"the first decision is the minimum": {
 			fleet{},
 			func(s *Sample, _ *History) { *s = Sample{} },
-			Decision{1, 1, "", WithinBounds, "from 0 to 1 relay: minimum 1, maximum 10"},
+			Decision{1, 1, "", WithinBounds, "scaling from 0 to 1 relay to stay between the minimum of 1 and the maximum of 10"},
 		},
 		"a size above the maximum is brought down even when nothing is known": {
 			fleet{},
 			func(s *Sample, _ *History) { *s = Sample{Current: 40} },
-			Decision{10, 10, "", WithinBounds, "from 40 to 10 relays: minimum 1, maximum 10"},
+			Decision{10, 10, "", WithinBounds, "scaling from 40 to 10 relays to stay between the minimum of 1 and the maximum of 10"},
 		},
 		"a fleet that is too small grows to the required size, by at most four": {
 			overloaded, nil,
-			Decision{6, 6, "", BacklogOverTarget, "from 2 to 6 relays (backlog age 74 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 7 relays)"},
+			Decision{6, 6, "", BacklogOverTarget, "scaling from 2 to 6 relays (backlog age 74 s, target 30 s; 12000 events/min arrive and 6000 are published; this load needs 7 relays)"},
 		},
 		"unknown throughput doubles the size": {
 			func() fleet { f := overloaded; f.relays, f.perRelay, f.watched = 5, 0, 45*time.Second; return f }(), asNewFleet,
-			Decision{10, 10, "", BacklogOverTarget, "from 5 to 10 relays (backlog age 74 s, target 30 s; 12000 events/min arrive, 6000 are published)"},
+			Decision{10, 10, "", BacklogOverTarget, "scaling from 5 to 10 relays (backlog age 74 s, target 30 s; 12000 events/min arrive and 6000 are published)"},
 		},
 		"a fleet that falls behind grows before the age is over the target": {
 			func() fleet { f := overloaded; f.age, f.waiting = 20*time.Second, 2000; return f }(), nil,
-			Decision{5, 5, "", BacklogOverTarget, "from 2 to 5 relays (backlog age 20 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 5 relays)"},
+			Decision{5, 5, "", BacklogOverTarget, "scaling from 2 to 5 relays (backlog age 20 s, target 30 s; 12000 events/min arrive and 6000 are published; this load needs 5 relays)"},
 		},
 		"a fleet that is too large loses a quarter": {
 			oversized, nil,
-			Decision{6, 6, "", BacklogLow, "from 8 to 6 relays (backlog age 2 s, target 30 s; 3600 events/min arrive, 3600 are published, which takes 2 relays)"},
+			Decision{6, 6, "", BacklogLow, "scaling from 8 to 6 relays (backlog age 2 s, target 30 s; 3600 events/min arrive and 3600 are published; this load needs 2 relays)"},
 		},
 		"the maximum limits": {
 			func() fleet { f := overloaded; f.relays, f.arrive, f.publish = 8, 900, 400; return f }(), nil,
-			Decision{10, 16, LimitMax, BacklogOverTarget, "from 8 to 16 relays (backlog age 74 s, target 30 s; 54000 events/min arrive, 24000 are published, which takes 23 relays); limited to the maximum of 10"},
+			Decision{10, 16, LimitMax, BacklogOverTarget, "scaling from 8 to 16 relays (backlog age 74 s, target 30 s; 54000 events/min arrive and 24000 are published; this load needs 23 relays); limited to the maximum of 10"},
 		},
 		"keys limit": {
 			overloaded, func(s *Sample, _ *History) { s.Backlog.ActiveKeys = new(int64(3)) },
-			Decision{3, 6, LimitKeys, BacklogOverTarget, "from 2 to 6 relays (backlog age 74 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 7 relays); limited to the 3 active keys"},
+			Decision{3, 6, LimitKeys, BacklogOverTarget, "scaling from 2 to 6 relays (backlog age 74 s, target 30 s; 12000 events/min arrive and 6000 are published; this load needs 7 relays); limited to the 3 active keys"},
 		},
 		"a size is not called enough if the load takes more": {
 			func() fleet { f := overloaded; f.age, f.arrive, f.waiting = 2*time.Second, 100, 200; return f }(), nil,
-			Decision{2, 2, "", WithinTarget, "the size stays 2 while the backlog is within its target (backlog age 2 s, target 30 s; 6000 events/min arrive, 6000 are published)"},
+			Decision{2, 2, "", WithinTarget, "the size stays 2 while the backlog is within its target (backlog age 2 s, target 30 s; 6000 events/min arrive and 6000 are published)"},
 		},
 		"between low and target nothing changes": {
 			func() fleet { f := oversized; f.age, f.watched = 20*time.Second, 30*time.Second; return f }(), nil,
-			Decision{8, 8, "", WithinTarget, "a size of 8 is enough (backlog age 20 s, target 30 s; 3600 events/min arrive, 3600 are published, which takes 2 relays)"},
+			Decision{8, 8, "", WithinTarget, "a size of 8 is enough (backlog age 20 s, target 30 s; 3600 events/min arrive and 3600 are published; this load needs 2 relays)"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -156,23 +156,23 @@ func TestHoldRules(t *testing.T) {
 		},
 		"a broker outage": {
 			overloaded, func(s *Sample, _ *History) { s.Broker = Unavailable },
-			BrokerUnavailable, "the broker, a partition or the schema registry is unavailable: the size stays 2, more relays could not help",
+			BrokerUnavailable, "the broker, a partition or the schema registry is unavailable: the size stays 2, because more relays would not help",
 		},
 		"a broker outage of a calm fleet": {
 			oversized, func(s *Sample, _ *History) { s.Broker = Unavailable },
-			BrokerUnavailable, "the broker, a partition or the schema registry is unavailable: the size stays 8, more relays could not help",
+			BrokerUnavailable, "the broker, a partition or the schema registry is unavailable: the size stays 8, because more relays would not help",
 		},
 		"wrong credentials for the broker": {
 			overloaded, func(s *Sample, _ *History) { s.Broker = Refused },
-			CredentialsInvalid, "the credentials for the broker are missing or refused: the size stays 2, more relays could not help",
+			CredentialsInvalid, "the credentials for the broker are missing or refused: the size stays 2, because more relays would not help",
 		},
 		"wrong credentials for the database, which is why there is no sample": {
 			overloaded, func(s *Sample, _ *History) { s.Database, s.Backlog = Refused, nil },
-			CredentialsInvalid, "the credentials for the database are missing or refused: the size stays 2, more relays could not help",
+			CredentialsInvalid, "the credentials for the database are missing or refused: the size stays 2, because more relays would not help",
 		},
 		"a database outage, which is why there is no sample": {
 			overloaded, func(s *Sample, _ *History) { s.Database, s.Backlog = Unavailable, nil },
-			DatabaseUnavailable, "no relay can use the database: the size stays 2, more relays could not help",
+			DatabaseUnavailable, "no relay can use the database: the size stays 2, because more relays would not help",
 		},
 		"relays that have not started": {
 			overloaded, func(s *Sample, _ *History) { s.Ready = new(int32(1)) },
@@ -196,11 +196,11 @@ func TestHoldRules(t *testing.T) {
 		},
 		"rows behind a FAILED one": {
 			func() fleet { f := oversized; f.relays = 1; return f }(), func(s *Sample, _ *History) { s.Backlog.Blocked = 70 },
-			HeadOfLineBlocked, "70 rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays 1, more relays could not help",
+			HeadOfLineBlocked, "70 rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays 1, because more relays would not help",
 		},
 		"only blocked rows within the count limit": {
 			oversized, func(s *Sample, _ *History) { s.Backlog.Blocked, s.Backlog.Capped = 10_000, true },
-			HeadOfLineBlocked, "10000 rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays 8, more relays could not help",
+			HeadOfLineBlocked, "10000 rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays 8, because more relays would not help",
 		},
 		"a recent change": {
 			overloaded, func(_ *Sample, h *History) { h.LastScale = noon.Add(-20 * time.Second) },
@@ -235,18 +235,18 @@ func TestHoldRules(t *testing.T) {
 		},
 		"over the target for too short": {
 			func() fleet { f := overloaded; f.arrive, f.publish, f.watched = 100, 100, 15*time.Second; return f }(), nil,
-			Stabilizing, "the size stays 2 during the stabilization window: 15 s of 30 s",
+			Stabilizing, "the size stays 2 until the stabilization window ends (15 s of 30 s have passed)",
 		},
 		"low for too short": {
 			oversized, func(_ *Sample, h *History) { h.Points[len(h.Points)-5].Required = 8 },
-			Stabilizing, "the size stays 8 during the stabilization window: 60 s of 300 s",
+			Stabilizing, "the size stays 8 until the stabilization window ends (60 s of 300 s have passed)",
 		},
 		"a window that only a gap would fill": {
 			oversized, func(_ *Sample, h *History) {
 				n := len(h.Points)
 				h.Points = append(h.Points[n-21:n-9:n-9], h.Points[n-5:]...)
 			},
-			Stabilizing, "the size stays 8 during the stabilization window: 255 s of 300 s",
+			Stabilizing, "the size stays 8 until the stabilization window ends (255 s of 300 s have passed)",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -352,7 +352,7 @@ func TestGapRestartsTheScaleUpWindow(t *testing.T) {
 	_, h := f.atNoon(nil)
 	at := noon.Add(time.Minute)
 	s := f.sample(at)
-	require.Contains(t, Decide(at, p, s, Observe(at, p, s, h)).Message, "window: 0 s of 30 s")
+	require.Contains(t, Decide(at, p, s, Observe(at, p, s, h)).Message, "window ends (0 s of 30 s have passed)")
 }
 
 // Two more relays should gain 40 %, and noise can feign half of that.
@@ -382,7 +382,7 @@ func TestInsertCounterResetMakesRatesUnknown(t *testing.T) {
 	t.Parallel()
 	s, h := overloaded.atNoon(func(s *Sample, _ *History) { s.Backlog.Inserted = new(int64(5)) })
 	d := Decide(noon, policy, s, h)
-	require.Equal(t, "from 2 to 4 relays (backlog age 74 s, target 30 s)", d.Message, "without rates it doubles")
+	require.Equal(t, "scaling from 2 to 4 relays (backlog age 74 s, target 30 s)", d.Message, "without rates it doubles")
 }
 
 // Relays are added to an overloaded fleet and have been ready for three minutes.
@@ -548,7 +548,7 @@ func TestCappedBacklogIsEstimatedFromAge(t *testing.T) {
 	t.Parallel()
 	f := fleet{relays: 1, age: 10 * time.Minute, arrive: 100, publish: 100, waiting: 10_000, perRelay: 100, watched: time.Minute}
 	s, h := f.atNoon(func(s *Sample, _ *History) { s.Backlog.Capped = true })
-	require.Contains(t, Decide(noon, policy, s, h).Message, "which takes 9 relays", "60,000 wait, for 100 s")
+	require.Contains(t, Decide(noon, policy, s, h).Message, "this load needs 9 relays", "60,000 wait, for 100 s")
 }
 
 // A revert that MinReplicas prevents must not block scale-ups forever.

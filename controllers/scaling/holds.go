@@ -27,6 +27,8 @@ var holdRules = []holdRule{
 	effectUnknown,
 }
 
+const moreWouldNotHelp = ", because more relays would not help"
+
 // sampleUnavailable yields to the database rules, which name the cause of a missing sample.
 func sampleUnavailable(in input) (verdict, bool) {
 	return in.hold(SampleUnavailable, "no relay has reported the backlog in the last %s: the size stays %d",
@@ -41,7 +43,8 @@ func historyIncomplete(in input) (verdict, bool) {
 }
 
 func brokerUnavailable(in input) (verdict, bool) {
-	return in.hold(BrokerUnavailable, "the broker, a partition or the schema registry is unavailable: the size stays %d, more relays could not help", in.current),
+	return in.hold(BrokerUnavailable, "the broker, a partition or the schema registry is unavailable: "+
+			"the size stays %d"+moreWouldNotHelp, in.current),
 		in.sample.Broker == Unavailable
 }
 
@@ -50,12 +53,13 @@ func credentialsInvalid(in input) (verdict, bool) {
 	if in.sample.Broker == Refused {
 		dependency = "broker"
 	}
-	return in.hold(CredentialsInvalid, "the credentials for the %s are missing or refused: the size stays %d, more relays could not help", dependency, in.current),
+	return in.hold(CredentialsInvalid, "the credentials for the %s are missing or refused: "+
+			"the size stays %d"+moreWouldNotHelp, dependency, in.current),
 		in.sample.Broker == Refused || in.sample.Database == Refused
 }
 
 func databaseUnavailable(in input) (verdict, bool) {
-	return in.hold(DatabaseUnavailable, "no relay can use the database: the size stays %d, more relays could not help", in.current),
+	return in.hold(DatabaseUnavailable, "no relay can use the database: the size stays %d"+moreWouldNotHelp, in.current),
 		in.sample.Database == Unavailable
 }
 
@@ -64,9 +68,11 @@ func databaseUnavailable(in input) (verdict, bool) {
 func rateLimited(in input) (verdict, bool) {
 	applies := in.sample.isLimited() && in.hasLoad() && !in.shrinks() && (in.grows() || in.sample.Backlog.OldestEligibleAge > busyAge)
 	if in.sample.Throttled {
-		return in.hold(RateLimited, "the broker throttles the relays by a quota: the size stays %d, raise the quota to publish faster", in.current), applies
+		return in.hold(RateLimited, "a broker quota is throttling the relays, so the size stays %d: "+
+			"raise the quota to publish faster", in.current), applies
 	}
-	return in.hold(RateLimited, "events wait for the rate limit of %d a second: the size stays %d, more relays could not help", in.policy.MaxRate, in.current), applies
+	return in.hold(RateLimited, "the fleet has reached its rate limit of %d events a second: the size stays %d"+moreWouldNotHelp,
+		in.policy.MaxRate, in.current), applies
 }
 
 // relaysNotReady holds only scale-ups: a fleet that cannot start all its relays may be too large.
@@ -115,15 +121,15 @@ func headOfLineBlocked(in input) (verdict, bool) {
 	if !in.hasLoad() || b.Blocked == 0 || in.grows() || b.age() > in.policy.TargetBacklogAge || in.shrinks() && (!b.Capped || b.Eligible > 0) {
 		return verdict{}, false
 	}
-	return in.hold(HeadOfLineBlocked, "%s key that is FAILED or awaits a retry: the size stays %d, more relays could not help",
+	return in.hold(HeadOfLineBlocked, "%s key that is FAILED or awaits a retry: the size stays %d"+moreWouldNotHelp,
 		quantity(b.Blocked, "row is blocked by an earlier event of its", "rows are blocked by an earlier event of their"), in.current), true
 }
 
 // sparesWait ends after a rate window, because spares get their shards within seconds of a backlog.
 func sparesWait(in input) (verdict, bool) {
 	applies := in.grows() && in.sample.Spares > 0 && !in.history.isLongBehind(in.now)
-	return in.hold(Stabilizing, "the size stays %d, because %s without shards until the working relay falls behind",
-		in.current, quantity(int64(in.sample.Spares), "spare waits", "spares wait")), applies
+	return in.hold(Stabilizing, "the size stays %d, because %s ready to take over shards if the working relay falls behind",
+		in.current, quantity(int64(in.sample.Spares), "spare is", "spares are")), applies
 }
 
 func cooldown(in input) (verdict, bool) {
@@ -146,8 +152,8 @@ func stabilizing(in input) (verdict, bool) {
 		fewer := func(p Point) bool { return p.Required < in.current }
 		held, window = in.history.calmFor(in.now, in.policy, fewer), in.policy.ScaleDownWindow
 	}
-	return in.hold(Stabilizing, "the size stays %d during the stabilization window: %s of %s", in.current, seconds(max(0, held)), seconds(window)),
-		held < window
+	return in.hold(Stabilizing, "the size stays %d until the stabilization window ends (%s of %s have passed)",
+		in.current, seconds(max(0, held)), seconds(window)), held < window
 }
 
 // effectUnknown holds a scale-up until the previous one has its verdict, and until there is a
@@ -189,6 +195,6 @@ func holdForPreviousRelays(current int32, auto Decision) Decision {
 	}
 	return Decision{
 		Desired: current, Recommended: current, Reason: RelaysOfBefore,
-		Message: fmt.Sprintf("all relays wait for relays of the previous configuration: the size stays %d, more relays could not help", current),
+		Message: fmt.Sprintf("the new relays are waiting for the previous ones to stop: the size stays %d"+moreWouldNotHelp, current),
 	}
 }

@@ -16,14 +16,14 @@ func TestManualDecision(t *testing.T) {
 	}{
 		"replicas overrides the maximum": {2, new(int32(50)), Decision{
 			Desired: 50, Recommended: 4, Reason: Manual,
-			Message: "scaling mode Manual: spec.replicas is 50; mode Auto would have 4 (BacklogOverTarget)",
+			Message: "scaling mode Manual: spec.replicas is 50; mode Auto would choose 4 (BacklogOverTarget)",
 		}},
 		"unset replicas keeps the size": {4, nil, Decision{
 			Desired: 4, Recommended: 4, Reason: Manual, Message: "scaling mode Manual without spec.replicas: the size stays 4",
 		}},
 		"a fleet that was suspended has one relay": {0, nil, Decision{
 			Desired: 1, Recommended: 4, Reason: Manual,
-			Message: "scaling mode Manual without spec.replicas: the size stays 1; mode Auto would have 4 (BacklogOverTarget)",
+			Message: "scaling mode Manual without spec.replicas: the size stays 1; mode Auto would choose 4 (BacklogOverTarget)",
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -18,7 +18,7 @@ func TestRateLimitHoldsOnlyScaleUps(t *testing.T) {
 		s, h := f.atNoon(atRateLimit)
 		d := Decide(noon, limited, s, h)
 		require.Equal(t, []any{RateLimited, f.relays}, []any{d.Reason, d.Desired})
-		require.Contains(t, d.Message, "rate limit of 100 a second")
+		require.Contains(t, d.Message, "rate limit of 100 events a second")
 	}
 	s, h := oversized.atNoon(atRateLimit)
 	require.Equal(t, BacklogLow, Decide(noon, limited, s, h).Reason)

@@ -31,7 +31,7 @@ func TestDecideByShard(t *testing.T) {
 		"three shards are behind":      {behind(2, 200), 3, 0, 3, BacklogOverTarget, "limited to the 3 active shards"},
 		"one shard is behind":          {behind(2, 200), 1, 0, 2, KeyParallelism, "one relay at a time publishes a shard"},
 		"the database is overloaded":   {behind(2, 200), shards, 1, 2, DatabaseSaturated, "the database aborted"},
-		"two shards overload a relay":  {behind(16, 900), shards, 0, shards, BacklogOverTarget, "which takes 32 relays"},
+		"two shards overload a relay":  {behind(16, 900), shards, 0, shards, BacklogOverTarget, "this load needs 32 relays"},
 		"each shard has its own relay": {behind(shards, 9000), shards, 0, shards, BacklogOverTarget, "limited to the maximum of 32"},
 		"all shards have a few events": {oversized, shards, 0, 6, BacklogLow, "from 8 to 6"},
 	} {

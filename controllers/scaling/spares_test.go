@@ -54,7 +54,7 @@ func TestFleetWithASpareShrinksButGrowsOnlyInALastingBacklog(t *testing.T) {
 	h.BehindSince = noon.Add(-poll)
 	d := Decide(noon, policy, s, h)
 	require.Equal(t, overloaded.relays, d.Desired)
-	require.Contains(t, d.Message, "1 spare waits")
+	require.Contains(t, d.Message, "1 spare is ready to take over")
 
 	s, h = oversized.atNoon(withSpare)
 	require.Equal(t, BacklogLow, Decide(noon, policy, s, h).Reason)

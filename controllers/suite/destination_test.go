@@ -34,8 +34,8 @@ func TestRefusedFleetIsToldWhatToWrite(t *testing.T) {
 	f.startOperator()
 	f.markDeployed(0)
 	c := f.waitFor(v1alpha1.ConditionTableOwned, metav1.ConditionFalse, string(problem.DestinationProtected))
-	require.Contains(t, c.Message, `from fleet "shop/orders" on purpose, write spec.destination.replaces: {clusterID: "abc", topic: "pay", topicFrom: {column: "topic"}}`)
-	require.Regexp(t, `^table "public.outbox" belongs to fleet "shop/orders", .* topic "pay", but this fleet has topic "orders.events"; a copy needs a table of its own`, c.Message)
+	require.Contains(t, c.Message, `if it is meant to replace fleet "shop/orders", set spec.destination.replaces: {clusterID: "abc", topic: "pay", topicFrom: {column: "topic"}}`)
+	require.Regexp(t, `^table "public.outbox" belongs to fleet "shop/orders", .* topic "pay", but this fleet has topic "orders.events"; if this fleet is a copy, give it its own table`, c.Message)
 	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, string(problem.DestinationProtected))
 	f.waitForDecision(scaling.TableOwnedBy, 1)
 	require.Equal(t, status.FailedStatus, f.kstatus())
@@ -48,7 +48,7 @@ func TestRefusedFleetIsToldWhatToWrite(t *testing.T) {
 	})
 	for _, condition := range []string{v1alpha1.ConditionTableOwned, v1alpha1.ConditionStalled, v1alpha1.ConditionPublishing} {
 		f.waitForText(condition, string(problem.DestinationProtected),
-			`fleet "shop/orders" with another uid, and is protected for another destination: the record has Kafka cluster "abc", but this fleet has Kafka cluster "xyz"`)
+			`fleet "shop/orders" with another uid, and is protected for another destination: it was recorded with Kafka cluster "abc", but this fleet has Kafka cluster "xyz"`)
 	}
 
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Destination.Replaces = &v1alpha1.Replaced{Topic: "pay"} })
@@ -116,7 +116,7 @@ func TestProvisionRecordsWhatItCreatesAndExplainsANewName(t *testing.T) {
 
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Topic = "orders.evnets" })
 	f.endProvision(jobs.job(job.Name, job.UID), 1, `{"step": "Topic", "code": "DestinationProtected", "previous": "orders.events"}`, -time.Hour)
-	f.waitForText(v1alpha1.ConditionStalled, string(problem.DestinationProtected), `write spec.destination.replaces: {topic: "orders.events"}`)
+	f.waitForText(v1alpha1.ConditionStalled, string(problem.DestinationProtected), `set spec.destination.replaces: {topic: "orders.events"}`)
 	require.Equal(t, before, f.deployment().Spec.Template)
 }
 
@@ -128,5 +128,5 @@ func TestProvisionOfACopyNamesTheOriginal(t *testing.T) {
 	f.endProvision(replayFixture{f}.job("orders-provision", ""), 1, `{"step": "Topic", "code": "DestinationProtected", "previous": "prod.events",
 		"refusing": {"fleet": "prod/orders", "topic": "prod.events", "topicTemplate": "line\nbreak"}, "own": {"fleet": "staging/orders", "topic": "orders.events"}}`, 0)
 	f.waitForText(v1alpha1.ConditionStalled, string(problem.DestinationProtected), `table "public.outbox" belongs to fleet "prod/orders", and is protected for another destination: `+
-		`the record has topic "prod.events", but this fleet has topic "orders.events"; a copy needs a table of its own`)
+		`it was recorded with topic "prod.events", but this fleet has topic "orders.events"; if this fleet is a copy, give it its own table`)
 }

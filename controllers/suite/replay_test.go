@@ -204,7 +204,7 @@ func TestImpossibleReplaysSetStalled(t *testing.T) {
 	}{
 		"a table without FAILED": {func(f replayFixture) {
 			f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Mapping.Preset = v1alpha1.PresetLab }))
-		}, conditions.ReasonNotRecorded, "cannot record FAILED"},
+		}, conditions.ReasonNotRecorded, "has no FAILED status"},
 		"foreign Job": {func(f replayFixture) {
 			f.create(f.outbox())
 			f.create(&batchv1.Job{

@@ -27,7 +27,7 @@ func TestSizeFollowsBacklogAge(t *testing.T) {
 	f.startOperator()
 	f.markDeployed(1)
 	got := f.waitForDesired(2)
-	require.Equal(t, "from 1 to 2 relays (backlog age 90 s, target 30 s)", got.Status.Scaling.Message)
+	require.Equal(t, "scaling from 1 to 2 relays (backlog age 90 s, target 30 s)", got.Status.Scaling.Message)
 	require.NotNil(t, got.Status.Scaling.LastScaleTime)
 	require.Eventually(t, func() bool { return *f.deployment().Spec.Replicas == 2 }, waitTimeout, waitInterval)
 
@@ -84,7 +84,7 @@ func TestRateLimitPreventsScaleUp(t *testing.T) {
 	f.startOperator()
 	f.markDeployed(1)
 	f.setReport(o, pod, func(r *report.Report) { backlogAge(90)(r); r.RateLimitedMillis = 50_000 })
-	require.Contains(t, f.waitForDecision(scaling.RateLimited, 1).Status.Scaling.Message, "rate limit of 100 a second")
+	require.Contains(t, f.waitForDecision(scaling.RateLimited, 1).Status.Scaling.Message, "rate limit of 100 events a second")
 	f.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionFalse, conditions.ReasonRateLimited)
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -82,6 +83,8 @@ func TestUnreachableRelayKeepsBacklogAndSize(t *testing.T) {
 	o := f.outbox(fastScaling)
 	f.create(o)
 	pod := f.pod(o, backlogAge(90))
+	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
+	require.NoError(t, admin.Status().Update(t.Context(), pod))
 	stop := f.startOperator()
 	f.markDeployed(1)
 	written := f.waitForDesired(2)
@@ -92,12 +95,12 @@ func TestUnreachableRelayKeepsBacklogAndSize(t *testing.T) {
 	f.waitForPolls(2)
 	f.relays.set(pod.Status.PodIP+":8080", f.relays.unreachable)
 	c := f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
-	require.Contains(t, c.Message, "a network policy or a mesh may forbid it")
+	require.Contains(t, c.Message, "get no answer: check that your network policies and service mesh allow them")
 	got := f.get()
 	require.EqualValues(t, 100, *got.Status.Backlog.OldestEligibleAgeSeconds)
 	require.Greater(t, got.Status.Backlog.SampledAt.Time, written.Status.Backlog.SampledAt.Time)
 	since := got.Status.Backlog.SampledAt.UTC().Format(time.RFC3339)
-	require.Contains(t, c.Message, "status.backlog was sampled at "+since+", its ages are lower bounds, and the size is held")
+	require.Contains(t, c.Message, "scaling is paused, and status.backlog dates from "+since+", so the real ages may be higher")
 	require.Equal(t, "SampleUnavailable", got.Status.Scaling.Reason)
 	require.True(t, meta.IsStatusConditionTrue(got.Status.Conditions, v1alpha1.ConditionReady), "relays run all the same")
 

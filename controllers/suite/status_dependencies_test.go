@@ -153,7 +153,7 @@ func TestBrokerIsReachableWithPerRowTopics(t *testing.T) {
 	f.startOperator()
 	f.markDeployed(1)
 	reachable := f.waitFor(v1alpha1.ConditionBrokerReachable, metav1.ConditionTrue, conditions.ReasonReachable)
-	require.Equal(t, "the relays can publish to the topics that rows name", reachable.Message)
+	require.Equal(t, "the relays can publish to the topics named in the rows", reachable.Message)
 }
 
 func TestReadyNamesOutageAtStartup(t *testing.T) {

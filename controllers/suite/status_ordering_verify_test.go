@@ -29,10 +29,10 @@ func TestSequenceThatDoesNotRiseIsInBothConditions(t *testing.T) {
 	pod := f.pod(o, noProblem)
 	f.startOperator()
 	f.markDeployed(1)
-	for code, text := range map[problem.Code]string{problem.SequenceBehind: "below the numbers", problem.ColumnsMistyped: "NO CYCLE"} {
+	for code, text := range map[problem.Code]string{problem.SequenceBehind: "lower sequence numbers", problem.ColumnsMistyped: "NO CYCLE"} {
 		f.setReport(o, pod, schemaProblem(code, "sequence"))
 		require.Contains(t, f.waitFor(v1alpha1.ConditionSchemaValid, metav1.ConditionFalse, string(code)).Message, text)
-		require.Contains(t, f.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionFalse, conditions.ReasonSequenceNotRising).Message, "claim nothing")
+		require.Contains(t, f.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionFalse, conditions.ReasonSequenceNotRising).Message, "the relays do not publish")
 	}
 	f.setReport(o, pod, func(r *report.Report) {
 		r.Settings, r.Partitions, r.Findings = settings.Hash, 4, []problem.Code{problem.SequenceUnverified}

@@ -32,7 +32,7 @@ func TestPublishingFollowsTheAudits(t *testing.T) {
 
 	f.setReport(o, first, finds(report.Publishing{Code: problem.RowsNotServed, Cause: "<script>", Dependency: "<script>"}))
 	c := f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, conditions.ReasonCauseUnknown)
-	require.Equal(t, "eligible events wait and are not published, and the cause is unknown: see the relays' logs", c.Message)
+	require.Equal(t, "events are due but are not being published, and the cause is unknown: see the relays' logs", c.Message)
 	f.setReport(o, second, finds(report.Publishing{Code: problem.RowsNotServed, Cause: problem.Unreachable, Dependency: "broker"}))
 	f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, "BrokerUnreachable")
 	f.setReport(o, first, finds(report.Publishing{Code: problem.ShardWithoutOwner, Cause: problem.ShardsLocked}))

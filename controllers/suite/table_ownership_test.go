@@ -58,7 +58,7 @@ func TestSecondFleetKeepsOneStandbyRelay(t *testing.T) {
 	f.setReport(o, pod, tableOwnedBy(foreign.UID))
 	f.wait("no name", func(o *v1alpha1.OutboxRelay) bool {
 		return meta.FindStatusCondition(o.Status.Conditions, v1alpha1.ConditionTableOwned).Message ==
-			`another fleet, of another namespace or cluster or without an operator, works on table "public.outbox", and only one fleet can do so at a time: `+
+			`another fleet (in another namespace or cluster, or run without an operator) works on table "public.outbox", and two fleets cannot share a table: `+
 				"delete or suspend one of the two, or correct spec.table; one relay stays on standby and takes over when the other fleet has stopped"
 	})
 

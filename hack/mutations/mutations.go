@@ -31,7 +31,8 @@ const (
 func every(name string) test { return test{store, "TestStore/Relayfleet/" + name} }
 
 var mutations = slices.Concat(rowMutations, shardMutations, wakeUpMutations, settleMutations, badRowMutations, brokerMutations, checkMutations, auditMutations,
-	journalMutations, roundTripMutations, destinationMutations, oneClusterMutations, repairMutations, peekMutations, spareMutations)
+	journalMutations, roundTripMutations, destinationMutations, oneClusterMutations, repairMutations, peekMutations, spareMutations,
+	statusMutations)
 
 // rowMutations are sorted by what they break.
 var rowMutations = []mutation{

@@ -129,7 +129,7 @@ var (
 	})
 	ReadOnly = define("ReadOnly", Row{
 		Dependency: Database, Severity: Blocking, Recovery: Outage, Reason: "DatabaseReadOnly",
-		Message: "the database is a standby or is read-only: point the host in {uri} to the primary",
+		Message: "the database is a standby or is read-only: unless a failover is in progress, point the host in {uri} to the primary",
 		Meaning: "The server is a standby, or transactions are set to read-only for the server, the database or the role.",
 		Action:  "Point the URI to the primary. After a failover, the relays recover as soon as the host name resolves to the new primary.",
 	})
@@ -151,9 +151,9 @@ var (
 		Message: "table {table} does not exist: create it, correct spec.table (views are not supported), or grant USAGE on its schema",
 		Variants: []Variant{
 			{DetailCrashes, "the table relayfleet_crashes is missing for table {table}. If it used to exist, an ORM's migration has probably dropped it: " +
-				"relayfleet schema apply --own-schema --role ROLE creates it in a schema that ORMs leave alone"},
+				"run relayfleet schema apply --own-schema --role ROLE to create it in a schema that ORMs leave alone"},
 			{DetailJournal, "the table relayfleet_journal, which spec.delivery ExactlyOnce needs, is missing for table {table}: " +
-				"relayfleet schema apply --delivery ExactlyOnce --role ROLE creates it, with --own-schema in a schema that ORMs leave alone"},
+				"run relayfleet schema apply --delivery ExactlyOnce --role ROLE to create it, and add --own-schema if an ORM might drop it"},
 		},
 		Meaning: "The table does not exist, is a view, or is not visible to the role. Relays also need `relayfleet_crashes` and, with ExactlyOnce, `relayfleet_journal`.",
 		Action: "[Create the table](../guides/tables.md), correct `spec.table`, or grant USAGE on the schema. " +
@@ -162,8 +162,8 @@ var (
 	})
 	PresetMismatch = define("PresetMismatch", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: NeedsUser,
-		Message: "table {table} has the columns of {preset}, so the relays leave it alone: " +
-			"set that preset in spec.mapping.preset, whose default is Queue in v1beta1 and Relayfleet in v1alpha1",
+		Message: "table {table} has the columns of {preset}, so the relays do not use it: " +
+			"set spec.mapping.preset to that preset (the default is Queue in v1beta1 and Relayfleet in v1alpha1)",
 		Meaning: "The table's columns belong to a different preset than the one in `mapping.preset`.",
 		Action:  "Set `mapping.preset` to the preset named in the message.",
 		InRows: "The preset is Queue but the table has the claim columns of another preset, or the reverse. Set the preset that matches the table. " +
@@ -202,7 +202,8 @@ var (
 	})
 	IDNotUnique = define("IDNotUnique", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "the id of table {table} has no unique index, or may be NULL: make the id its primary key, or map the key's second column as partitionKey; " +
+		Message: "the id of table {table} has no unique index, or allows NULL: " +
+			"make it the primary key, or map the second column of a composite key as partitionKey; " +
 			"relayfleet schema check prints the fix",
 		Meaning: "The id has no primary key or unique index, or it allows NULL, so a relay could change the wrong row. " +
 			"With a composite key such as `(tenant_id, id)`, map the other column as `partitionKey`.",
@@ -227,14 +228,14 @@ var (
 	})
 	SequenceBehind = define("SequenceBehind", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "the sequence of table {table} is below the numbers of unpublished rows, so relays claim nothing: " +
-			"relayfleet schema check says how to restore the order; if the application supplies the numbers, map columns.sequence to a new name",
+		Message: "new rows of table {table} would get lower sequence numbers than its unpublished rows, so the relays do not publish: " +
+			"relayfleet schema check prints the repair; if the application supplies the numbers, map columns.sequence to a new column",
 		Meaning: "New rows get [lower numbers](../guides/ordering.md#repair-a-sequence-that-is-behind) than rows that are still unpublished, which would break ordering by key.",
 		Action:  "Run the [repair](../guides/ordering.md#repair-a-sequence-that-is-behind) that `relayfleet schema check` prints.",
 	})
 	StatusUnmapped = define("StatusUnmapped", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "an unmapped column of table {table} may mark rows as published, and relays would publish them again: " +
+		Message: "table {table} has an unmapped column that seems to mark rows as published, and relays would publish those rows again: " +
 			"map the column that relayfleet schema check reports, or run relayfleet schema apply with --existing-rows publish or skip",
 		Meaning: "An unmapped column [seems to mark](findings.md#columns-that-may-mark-rows) some rows as published. Relays ignore that column, so they would publish those rows again.",
 		Action:  "Map the column, or [decide what to do with the existing rows](../guides/tables.md#existing-rows).",
@@ -253,7 +254,7 @@ var (
 var (
 	TooEarly = define("TooEarly", Row{
 		Dependency: Replay, Recovery: Outage,
-		Message: "selection.failedBefore or until is in the future by the database's clock: the rows will be selected at that time",
+		Message: "selection.failedBefore or selection.until is in the future by the database's clock, so the replay waits until then",
 		Meaning: "`failedBefore` or `until` is in the future, according to the database's clock.",
 		Action:  "Wait until that time.",
 	})
@@ -261,7 +262,8 @@ var (
 		Dependency: Replay, Recovery: NeedsUser,
 		Message: "the table relayfleet_replay lacks the column that stores a discarded event: run relayfleet schema apply, and the discard continues",
 		Variants: []Variant{
-			{DetailDelete, "a discard deletes the row, which the relays' role may not do: grant it DELETE on table {table}, and the discard continues"},
+			{DetailDelete, "the relays' role is not allowed to delete the rows to be discarded: " +
+				"grant it DELETE on table {table}, and the discard continues"},
 		},
 		Meaning: "Stalled: the role lacks DELETE, or a column of `relayfleet_replay` is missing.",
 		Action:  "Apply the fix in the message, and the discard continues.",
@@ -272,22 +274,25 @@ var (
 var (
 	TableOwnedBy = define("TableOwnedBy", Row{
 		Dependency: Ownership, Recovery: NeedsUser, IsAwaited: true,
-		Message: "{owner} works on table {table}, and only one fleet can do so at a time: delete or suspend one of the two, or correct spec.table; " +
+		Message: "{owner} works on table {table}, and two fleets cannot share a table: " +
+			"delete or suspend one of the two, or correct spec.table; " +
 			"one relay stays on standby and takes over when the other fleet has stopped",
 		Meaning: "Another fleet, named in the message, owns the table.",
 		Action:  "Delete or suspend one of the two fleets, or correct `spec.table`.",
 	})
 	DestinationProtected = define("DestinationProtected", Row{
 		Dependency: Ownership, Severity: Blocking, Recovery: NeedsUser,
-		Message: "table {table} belongs to another fleet, and is protected for another destination: a copy needs a table of its own; " +
-			"the relays' log names that fleet, and explains how to take over the table if you mean to",
+		Message: "table {table} belongs to another fleet, which publishes it to a different destination: " +
+			"if this fleet is a copy, give it its own table; " +
+			"the relays' logs name the other fleet, and explain how to replace it",
 		Meaning: "Another fleet has [recorded](../guides/destination.md) a different Kafka cluster, `topic` or `topicFrom` for this table. `schema check` compares only the topics.",
 		Action: "If this fleet is a copy, give it a table of its own. " +
 			"Copy `destination.replaces` from the message only if it is meant to replace the recorded fleet, as after a rebuild.",
 	})
 	RelaysOfBefore = define("RelaysOfBefore", Row{
 		Dependency: Ownership, Recovery: Outage,
-		Message: "relays of an incompatible previous configuration still use table {table} or hold claims: the new relays start once those have stopped; " +
+		Message: "relays with the previous configuration still use table {table} or hold claims, " +
+			"and the new relays must wait until they have stopped; " +
 			"if this persists, look for pods on unreachable nodes",
 		Meaning: "After a [restore](../operations/restore.md) or a change of mapping, ordering, delivery or key encoding, " +
 			"the new relays wait until the old ones have stopped and their claims have expired. The old relays keep publishing until they stop.",
@@ -295,10 +300,11 @@ var (
 	})
 	TableNotOwned = define("TableNotOwned", Row{
 		Dependency: Ownership, Recovery: Outage,
-		Message: "no database session holds the lock on table {table} for this fleet: see DatabaseReachable; " +
-			"if that is True, the database is ending idle sessions, or the user has reached its connection limit",
+		Message: "the relays have lost, or cannot open, the database session that locks table {table} for this fleet: " +
+			"this is expected during a restart or failover of the database; if it persists, see DatabaseReachable and the relays' logs",
 		Meaning: "The relays cannot keep open the session that holds the ownership lock, so they claim nothing.",
-		Action:  "If DatabaseReachable is True, raise the user's connection limit by one per relay.",
+		Action: "If this persists while DatabaseReachable is True, read the relays' logs. " +
+			"The user's connection limit must allow this session for each relay.",
 	})
 )
 

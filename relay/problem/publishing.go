@@ -17,7 +17,7 @@ var (
 	})
 	RowsNotServed = define("RowsNotServed", Row{
 		Dependency: Publishing,
-		Message:    "eligible events wait and are not published",
+		Message:    "events are due but are not being published",
 		Meaning: "An eligible row has been waiting for 30 s, or rows are waiting while a session [locks the journal](findings.md#a-locked-journal). " +
 			"The message gives the likely cause, or identifies the session.",
 		Action: "If a session has locked the journal, end its transaction, unless its commit is [waiting for a standby](findings.md#a-missing-standby). " +
@@ -26,7 +26,7 @@ var (
 	// TableUnusable has no Action, because the condition takes the reason of its cause.
 	TableUnusable = define("TableUnusable", Row{
 		Dependency: Publishing,
-		Message:    "the relays cannot work on the table",
+		Message:    "the relays cannot use the table",
 		Meaning:    "This relay can neither claim nor probe. Other relays may still publish.",
 	})
 )

@@ -6,7 +6,7 @@ package problem
 var (
 	WakeUpDenied = define("WakeUpDenied", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "a role may not execute the functions of the trigger relayfleet_wake, so its inserts fail",
+		Message: "a role lacks EXECUTE on the functions of the trigger relayfleet_wake, so its inserts fail",
 		Meaning: "A role that can insert into the outbox, directly or through a view or rule, " +
 			"lacks EXECUTE on a function of the [trigger](../guides/tables.md#notifications) `relayfleet_wake`, so its inserts fail.",
 	})
@@ -18,7 +18,7 @@ var (
 	})
 	StatementRefused = define("StatementRefused", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "PostgreSQL refuses a statement that relays need for some rows, or for retries, replays, retention or monitoring",
+		Message: "PostgreSQL refuses a statement that relays need only for certain rows, retries, replays, retention or monitoring",
 		Meaning: "A statement that publishing does not depend on, such as one for retention, fails in a [trial run](findings.md#trials). The finding includes the server's error.",
 	}, Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
@@ -30,7 +30,7 @@ var (
 	})
 	StandbyMissing = define("StandbyMissing", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "commits wait for a synchronous standby",
+		Message: "commits are waiting for a synchronous standby",
 		Meaning: "Commits are waiting for a [synchronous standby](findings.md#a-missing-standby), but the relays' own commits are not affected.",
 	}, Row{
 		Dependency: Database, Severity: Blocking, Recovery: Outage,
@@ -97,7 +97,7 @@ var (
 	})
 	SequenceReused = define("SequenceReused", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "its sequence is below the ids of published rows",
+		Message: "its sequence is below the ids of published rows, so inserts will fail when it reaches them",
 		Meaning: "The sequence is below the ids of rows that are already published. Ordering by key still holds, but inserts will fail when the sequence reaches those ids.",
 	})
 	SequenceUnverified = define("SequenceUnverified", Row{
@@ -142,7 +142,7 @@ var (
 	})
 	IndexInvalid = define("IndexInvalid", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "an index is not valid",
+		Message: "an index is invalid, because its build has failed or is still running",
 		Meaning: "A `CREATE INDEX CONCURRENTLY` has failed or is still running.",
 	})
 	IndexDifferent = define("IndexDifferent", Row{
@@ -157,7 +157,7 @@ var (
 	})
 	OldSnapshot = define("OldSnapshot", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "something keeps VACUUM from removing dead rows",
+		Message: "an old transaction, a replication slot or a standby keeps VACUUM from removing dead rows",
 		Meaning: "A session, a prepared transaction, a replication slot or a standby with `hot_standby_feedback` has held back VACUUM for 100,000 " +
 			"transactions or five minutes. The finding identifies it without showing its query. Without `pg_read_all_stats`, the age is given only in transactions.",
 	})
@@ -168,7 +168,8 @@ var (
 	})
 	AuditTableMissing = define("AuditTableMissing", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "the audit table for replays is missing or not accessible, so FAILED events cannot be replayed; schema apply --own-schema hides it from an ORM's migrations",
+		Message: "the audit table for replays is missing or not accessible, so FAILED events cannot be replayed; " +
+			"if an ORM drops it, use schema apply --own-schema",
 		Meaning: "FAILED events cannot be [replayed](../operations/failed-events.md), because `relayfleet_replay` is missing, the role lacks SELECT or INSERT on it, " +
 			"or row-level security restricts its access.",
 	}, Row{
@@ -207,7 +208,7 @@ var (
 	})
 	AsynchronousCommit = define("AsynchronousCommit", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "synchronous_commit is off",
+		Message: "synchronous_commit is off, so a crash of the database can lose recent commits",
 		Meaning: "`synchronous_commit` is off, so a server crash can lose a commit whose event has already been published.",
 		InRows:  "A server crash can lose the most recent outcomes, and those events are published again. Claims stay durable.",
 	})
@@ -219,27 +220,27 @@ var (
 	})
 	LeaseUnchecked = define("LeaseUnchecked", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "no CHECK ties the lease to the status",
+		Message: "no CHECK requires a lease on claimed rows",
 		InRows:  "No validated CHECK requires a lease on claimed rows.",
 	})
 	FailedUnchecked = define("FailedUnchecked", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "no CHECK ties failed_at to the status",
+		Message: "no CHECK requires failed_at on FAILED rows",
 		InRows:  "No validated CHECK requires `failed_at` on FAILED rows.",
 	})
 	StrayLeases = define("StrayLeases", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "some waiting rows have a lease",
+		Message: "some waiting rows have a lease, which suggests that another program writes to it",
 		InRows:  "Some waiting rows have a lease. This is harmless, but it suggests that another program writes to the table.",
 	})
 	VirtualKey = define("VirtualKey", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "the key is a virtual column",
+		Message: "the key is a virtual generated column, which makes claims more expensive",
 		Meaning: "The key is a virtual generated column, so ordering by key has to index its expression. A STORED column makes claims cheaper.",
 	})
 	SearchPathWritable = define("SearchPathWritable", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "other roles may create objects on the search path of the relay role",
+		Message: "other roles can create objects on the search path of the relay role",
 		Meaning: "A role unrelated to the table's owner can create objects on the relay role's search path. " +
 			"It owns one of those schemas, has CREATE on one, or can create one that does not exist yet, such as `\"$user\"`. " +
 			"Its functions and operators could then replace built-in ones in the statements of relays and `schema apply`. " +

@@ -73,7 +73,7 @@ func (r Refusal) Cause(table string) string {
 	}
 	difference := "the recorded Kafka cluster or topicFrom differs from this fleet's"
 	if len(recorded) > 0 {
-		difference = fmt.Sprintf("the record has %s, but this fleet has %s", strings.Join(recorded, " and "), strings.Join(own, " and "))
+		difference = fmt.Sprintf("it was recorded with %s, but this fleet has %s", strings.Join(recorded, " and "), strings.Join(own, " and "))
 	}
 	return fmt.Sprintf("table %s belongs to %s, and is protected for another destination: %s", table, owner, difference)
 }
@@ -106,11 +106,12 @@ func (r Refusal) Advice(path string) string {
 			fields = append(fields, fmt.Sprintf(field.format, field.value))
 		}
 	}
-	purpose := "to take the table from " + DescribeFleet(r.Refusing.Fleet) + " on purpose"
+	purpose := "if it is meant to replace " + DescribeFleet(r.Refusing.Fleet)
 	if r.Refusing.Fleet == r.Own.Fleet {
-		purpose = "if this is that fleet, rebuilt or changed on purpose"
+		purpose = "if it is the same fleet, which you have rebuilt or changed"
 	}
-	return fmt.Sprintf("a copy needs a table of its own, or it takes the original's events; %s, write %s: {%s}", purpose, path, strings.Join(fields, ", "))
+	return fmt.Sprintf("if this fleet is a copy, give it its own table so that it does not take the original's events; %s, set %s: {%s}",
+		purpose, path, strings.Join(fields, ", "))
 }
 
 // DescribeFleet names a fleet in a message.

@@ -40,8 +40,8 @@ func TestTableChangesItsDestinationOnlyOnPurpose(t *testing.T) {
 	output, err := f.publishOne()
 	require.Error(t, err)
 	require.EqualValues(t, 1, f.count("true"))
-	require.Regexp(t, `with another uid, .* Kafka cluster "production", but this fleet has Kafka cluster "[\w-]+"; a copy needs a table of its own.* rebuilt`, output)
-	advice := regexp.MustCompile(`write destination\.replaces: (\{clusterID: "production".*\})`).FindStringSubmatch(output)
+	require.Regexp(t, `with another uid, .* Kafka cluster "production", but this fleet has Kafka cluster "[\w-]+"; if this fleet is a copy, give it its own table.* rebuilt`, output)
+	advice := regexp.MustCompile(`set destination\.replaces: (\{clusterID: "production".*\})`).FindStringSubmatch(output)
 	require.NotNil(t, advice, output)
 	require.NoError(t, yaml.UnmarshalStrict([]byte(advice[1]), &f.Settings.Destination.Replaces))
 	f.requireDrains()
@@ -126,8 +126,8 @@ func TestEveryCommandTellsACopyWhoseTableItHas(t *testing.T) {
 	} {
 		output, err := f.runCommand(command...)
 		require.Equal(t, command[1] == "apply", err == nil, output)
-		require.Regexp(t, `table "public.outbox" belongs to fleet "shop/`+f.Name+`", .* the record has topic "`+f.Name+
-			`", but this fleet has topic "`+f.Name+`-\w+";?\s+a copy needs a table of its own`, output)
+		require.Regexp(t, `table "public.outbox" belongs to fleet "shop/`+f.Name+`", .* it was recorded with topic "`+f.Name+
+			`", but this fleet has topic "`+f.Name+`-\w+";?\s+if this fleet is a copy, give it its own table`, output)
 		require.NotContains(t, output, "nothing is wrong")
 	}
 	var failure report.ProvisionFailure

@@ -41,11 +41,11 @@ func exampleFleet(t *testing.T, namespace, name string, perSecond int64, change 
 }
 
 // The reasons and messages of the examples are the operator's.
-const overTarget = "the backlog age is above the target of 30 s; the condition recovers at half of it"
+const overTarget = "the backlog age has exceeded the target of 30 s; this clears when it is down to 15 s"
 
 func setFailed(r *v1alpha1.OutboxRelay, count int64) {
 	r.Status.Backlog.Failed = &count
-	plugintest.SetCondition(r, v1alpha1.ConditionFailedEvents, metav1.ConditionTrue, "EventsFailed", "events are FAILED and wait for an OutboxReplay")
+	plugintest.SetCondition(r, v1alpha1.ConditionFailedEvents, metav1.ConditionTrue, "EventsFailed", "some events are FAILED: replay or discard them")
 }
 
 func setStill(r *v1alpha1.OutboxRelay, lastPoints int, age, waiting int64) {
@@ -78,7 +78,7 @@ func setBusy(r *v1alpha1.OutboxRelay) {
 	r.Status.Backlog.OldestEligibleAgeSeconds, r.Status.Backlog.Eligible, r.Status.ReadyReplicas = new(int64(74)), new(int64(10_000)), new(int32(4))
 	r.Status.Scaling = &v1alpha1.ScalingStatus{
 		DesiredReplicas: new(int32(4)), Reason: "CatchingUp", EstimatedDrainSeconds: new(int64(305)),
-		Message: "the backlog drains as planned; backlog age 74 s, target 30 s; 69600 events/min arrive, 91200 are published",
+		Message: "the backlog drains as planned; backlog age 74 s, target 30 s; 69600 events/min arrive and 91200 are published",
 		Recent: []v1alpha1.ScaleChange{
 			{Time: minutesAgo(10), From: 3, To: 4, Reason: "BacklogOverTarget"}, {Time: minutesAgo(27), From: 2, To: 3, Reason: "BacklogOverTarget"},
 		},
@@ -96,7 +96,7 @@ func createExamples(t *testing.T) *v1alpha1.OutboxRelay {
 	t.Helper()
 	exampleFleet(t, "shop", "carts", 96, func(r *v1alpha1.OutboxRelay) {
 		plugintest.SetCondition(r, v1alpha1.ConditionBrokerReachable, metav1.ConditionTrue, "TopicUnavailable",
-			`topic "carts.evnets" does not exist: the rows that name such a topic wait and are retried, while other topics flow`)
+			`topic "carts.evnets" does not exist: events for such a topic wait and are retried, while events for other topics are published`)
 	})
 	exampleFleet(t, "payments", "ledger", 312, func(r *v1alpha1.OutboxRelay) { r.Status.SpareReplicas = 1 })
 	exampleFleet(t, "payments", "invoices", 24, func(r *v1alpha1.OutboxRelay) { setFailed(r, 3) })

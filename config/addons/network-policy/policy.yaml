@@ -10,7 +10,7 @@ spec:
       app.kubernetes.io/component: manager
   policyTypes: [Ingress, Egress]
   ingress:
-  # Prometheus scrapes. Kubelet probes are always allowed.
+  # Prometheus scrapes. Kubelet probes need no rule, except in Istio's ambient mode (docs/operations/security.md).
   - ports:
     - port: 8443
     from:

@@ -18,11 +18,11 @@
     conditions:
       Available: False no relay is ready
       DatabaseReachable: Unknown no relay has been able to look yet
-      Reconciling: True the relays are being updated to the current template
+      Reconciling: True relays with the current spec are being rolled out
       Ready: False no relay is ready yet
   kstatus: InProgress
   argocd: Progressing
-  message: "the relays are being updated to the current template; Available=False: no relay is ready"
+  message: "relays with the current spec are being rolled out; Available=False: no relay is ready"
 - name: no relay has started yet
   status:
     observedGeneration: 2

@@ -1,0 +1,17 @@
+package main
+
+import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
+
+// statusMutations are the defects of telling a relay that starts from one that has a problem.
+var statusMutations = []mutation{
+	{
+		"a relay that may take for ever for its first sample",
+		overlay.Change{File: "controllers/backlog/observation.go", Old: `)*time.Second < startUpTime`, New: `)*time.Second >= 0`},
+		test{"controllers/outboxrelay", "TestMissingSampleIsAProblemOnlyAfterTheStart"},
+	},
+	{
+		"a network policy that is blamed although no relay is ready",
+		overlay.Change{File: "controllers/outboxrelay/status_backlog.go", Old: `o.Ready == 0`, New: `false`},
+		test{"controllers/outboxrelay", "TestNetworkIsBlamedOnlyIfARelayIsReady"},
+	},
+}
