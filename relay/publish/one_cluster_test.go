@@ -139,6 +139,7 @@ func TestLeaderInAnotherClusterStopsPublishing(t *testing.T) {
 			worker, batch := start(), event.Batch{Events: inTopic(fleetTopic, numbered(20).Events)}
 			outcomes, err := publishBatch(t, worker, batch)
 			requireTwoClusters(t, err, ofA, ofB)
+			require.ErrorContains(t, err, ofA+" advertises "+ofB)
 			requireAll(t, event.Unsent, outcomes)
 			requireTwoClusters(t, start().Probe(t.Context()), ofA, ofB)
 

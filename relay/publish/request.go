@@ -138,14 +138,14 @@ func (r *request) results(got wire.Reply, client *wire.Client) []chunkResult {
 		result := chunkResult{queue: q, request: r, err: got.Err}
 		if got.Err == nil {
 			result.block = got.Response.GetBlock(q.target.Topic, q.target.Partition)
-			result.err = blockError(result.block, client)
+			result.err = r.blockError(result.block, client)
 		}
 		results[i] = result
 	}
 	return results
 }
 
-func blockError(b *sarama.ProduceResponseBlock, client *wire.Client) error {
+func (r *request) blockError(b *sarama.ProduceResponseBlock, client *wire.Client) error {
 	switch {
 	case b == nil:
 		return sarama.ErrIncompleteResponse
@@ -154,7 +154,7 @@ func blockError(b *sarama.ProduceResponseBlock, client *wire.Client) error {
 		// appended by an earlier attempt.
 		return nil
 	default:
-		return client.BatchError(b)
+		return client.BatchError(r.Leader, b)
 	}
 }
 

@@ -161,7 +161,9 @@ func (s *secureCluster) servers(listener string) []string {
 
 func TestSecurity(t *testing.T) {
 	s := startSecureCluster(t)
-	parts := map[string]func(*testing.T, *secureCluster){"logins": realLogins, "refusals": realRefusals, "Azure guide": eventHubsExample}
+	parts := map[string]func(*testing.T, *secureCluster){
+		"logins": realLogins, "refusals": realRefusals, "wrong ports": realWrongPorts, "Azure guide": eventHubsExample,
+	}
 	if effort.Full() { // They wait for logins and tokens to expire.
 		parts["reauthentication"], parts["rotation"] = realReauthentication, realRotation
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -25,6 +26,9 @@ func (c *Client) bootstrap() error {
 	generation, suspects, isDisputed := c.config.Cluster.join(found)
 	if isDisputed {
 		generation, err = c.resolveDispute(found.Answer, suspects)
+		if p, ok := errors.AsType[*problem.Problem](err); ok && len(suspects) > 0 {
+			p.Err = fmt.Errorf("%w (%s advertises %s)", p.Err, found.Address, strings.Join(suspects, ", "))
+		}
 		if err != nil {
 			return err
 		}
@@ -59,6 +63,9 @@ func (c *Client) findServer(ask func(server string) (metadata, error)) (found me
 	learnt, err := cluster.fallback(c.config.BootstrapServers)
 	if err == nil || len(learnt.brokers) == 0 || c.pingBootstrapServers() {
 		found, err = c.tryServers(c.config.BootstrapServers, ask)
+		if hasWorked := learnt.Address != ""; err != nil && !hasWorked {
+			return found, marked(err, errFirstContact)
+		}
 		if err == nil || isRefusal(err) {
 			cluster.setSilence(nil)
 			return found, err
@@ -164,7 +171,10 @@ func (c Config) anyTopic() string { return cmp.Or(c.Topic, NoTopic) }
 func requestMetadata(broker *sarama.Broker, topics []string) (found metadata, _ []*sarama.TopicMetadata, _ error) {
 	response, err := broker.GetMetadata(sarama.NewMetadataRequest(kafkaVersion, topics))
 	if err != nil {
-		_ = broker.Close() // The next request reconnects.
+		_ = broker.Close()                                // The next request reconnects.
+		if errors.Is(err, sarama.ErrUnsupportedVersion) { // The port's list of requests lacks this one.
+			err = marked(errNoMetadata, err)
+		}
 		return found, nil, err
 	}
 	if len(response.Brokers) == 0 { // With ZooKeeper, a broker that has just started knows nothing yet.

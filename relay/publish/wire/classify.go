@@ -84,7 +84,7 @@ var errorCodes = map[sarama.KError]Classification{
 
 	// Unknown outcome. A leader also returns the first three if it appended and then lost its
 	// leadership, its log or its followers.
-	sarama.ErrNotLeaderForPartition:        {Class: ClassMaybeAppended, Code: problem.BrokerFailed},
+	sarama.ErrNotLeaderForPartition:        {Class: ClassMaybeAppended, Code: problem.BrokerFailed, Detail: problem.DetailNotLeader},
 	sarama.ErrKafkaStorageError:            {Class: ClassMaybeAppended, Code: problem.BrokerFailed},
 	sarama.ErrNotEnoughReplicasAfterAppend: {Class: ClassMaybeAppended, Code: problem.BrokerFailed},
 	sarama.ErrRequestTimedOut:              {Class: ClassMaybeAppended, Code: problem.BrokerFailed},
@@ -135,10 +135,20 @@ var errorCodes = map[sarama.KError]Classification{
 		Class: ClassConfig, Code: problem.TopicForbidden,
 		Reason: "the relay's login is not authorized for the topic: grant Write and Describe on it",
 	},
+	sarama.ErrSASLAuthenticationFailed: {
+		Class: ClassConfig, Code: problem.AuthenticationFailed,
+		Reason: "the broker refuses the login: check the credentials in kafka.authentication",
+	},
+	sarama.ErrUnsupportedSASLMechanism: {
+		Class: ClassConfig, Code: problem.AuthenticationFailed, Detail: problem.DetailSASLMechanism,
+		Reason: "set kafka.authentication.type to one of the listener's sasl.enabled.mechanisms",
+	},
+	// A listener without SASL gives this answer to the request that begins a login.
+	sarama.ErrIllegalSASLState: {
+		Class: ClassConfig, Code: problem.AuthenticationFailed, Detail: problem.DetailSASLUnexpected,
+		Reason: "the port expects no SASL login: remove kafka.authentication, or use the broker's SASL port",
+	},
 	sarama.ErrClusterAuthorizationFailed: {Class: ClassConfig, Code: problem.TopicForbidden},
-	sarama.ErrSASLAuthenticationFailed:   {Class: ClassConfig, Code: problem.AuthenticationFailed},
-	sarama.ErrUnsupportedSASLMechanism:   {Class: ClassConfig, Code: problem.AuthenticationFailed},
-	sarama.ErrIllegalSASLState:           {Class: ClassConfig, Code: problem.AuthenticationFailed},
 	sarama.ErrSecurityDisabled:           {Class: ClassConfig, Code: problem.AuthenticationFailed},
 	sarama.ErrUnsupportedVersion:         {Class: ClassConfig, Code: problem.BrokerFailed},
 	sarama.ErrUnsupportedCompressionType: {Class: ClassConfig, Code: problem.BrokerFailed},
@@ -201,7 +211,10 @@ func Classify(err error) Classification {
 	case secret.IsTLSError(err):
 		return Classification{Class: ClassConfig, Code: problem.TLSFailed}
 	case errors.As(err, new(handshakeError)):
-		return Classification{Class: ClassBroker, Code: problem.TLSFailed}
+		if errors.Is(err, errTLSRequired) || errors.Is(err, errFirstContact) {
+			return Classification{Class: ClassBroker, Code: problem.TLSFailed}
+		}
+		return Classification{Class: ClassBroker, Code: problem.Unreachable} // A hang-up, where TLS has worked before.
 	case errors.As(err, &encoding):
 		return Classification{Class: ClassEvent, Kind: event.PermanentError, Reason: "the record does not fit into a request"}
 	case errors.As(err, &unsent), isConnectError(err):

@@ -3,6 +3,7 @@ package wire
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -137,6 +138,9 @@ func (c *Credentials) test(ctx context.Context, l *login) error {
 	if err == nil {
 		l.accepted()
 		return nil
+	}
+	if errors.Is(err, errClientCertificate) && l != c.rotation.InUse() { // Only another certificate has worked.
+		err = marked(err, errFirstContact)
 	}
 	p := ProblemOf("test credentials", err)
 	if p.Code == problem.AuthenticationFailed {

@@ -274,14 +274,14 @@ func (c *deadlineConn) Close() error {
 	return c.Conn.Close()
 }
 
-// handshakeError marks a failure before the broker's first response whose likely cause is TLS.
+// handshakeError marks a failure before the broker's first response whose cause may be TLS.
 type handshakeError struct{ error }
 
 func (e handshakeError) Unwrap() error { return e.error }
 
 var (
-	errNoTLS             = errors.New("the connection ended in the TLS handshake: the port may not use TLS")
-	errClientCertificate = errors.New("the connection ended after the TLS handshake: the broker may have refused the client certificate")
+	errNoTLS             = errors.New("the connection ended in the TLS handshake")
+	errClientCertificate = errors.New("first Kafka request after the TLS handshake")
 	errTLSRequired       = errors.New("the port requires TLS")
 	errNotKafka          = errors.New("the port does not use the Kafka protocol")
 )
@@ -299,8 +299,9 @@ func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, addres
 	if secret.LacksSubjectAltName(err) {
 		return nil, problem.WithCode(problem.TLSFailed, fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", secret.ErrNoSubjectAltName), problem.DetailNoSubjectAltName)
 	}
+	err = fmt.Errorf("%w: %w", errTLSHandshake, err)
 	if isClosedByPeer(err) {
-		err = handshakeError{fmt.Errorf("%w: %w", errNoTLS, err)}
+		err = handshakeError{marked(err, errNoTLS)}
 	}
 	return nil, err
 }

@@ -5,7 +5,7 @@
 // A producer has one Connector, which opens a Client for each session (client.go). A Client asks
 // for metadata (metadata.go) and sends records (produce.go). Classify says what an error means,
 // above all whether the records may have been appended (classify.go). messages.go words errors
-// without the secrets that a broker may echo.
+// without the secrets that a broker may echo, and steps.go adds the advice for a failed connection.
 //
 // # Deadlines
 //
@@ -45,6 +45,7 @@
 //   - It sleeps for any throttle time that a broker names (throttle.go).
 //   - It names the topic of a metadata error only in the error's text (errorsByTopic).
 //   - It marks a refused login only by the way in which it wraps the error code (isRefusedLogin).
+//   - It reports any failed connection as having run out of brokers (plainWords).
 //   - It lowers its version for the host names of Event Hubs (newClient).
 //   - Its client asks for a producer id with the wrong defaults (Client.RequestProducerID).
 package wire

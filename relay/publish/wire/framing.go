@@ -54,12 +54,31 @@ func (c *checkedConn) Read(p []byte) (int, error) {
 	if c.err != nil {
 		return 0, c.err
 	}
-	if errors.Is(err, os.ErrDeadlineExceeded) {
+	isTimeout := errors.Is(err, os.ErrDeadlineExceeded)
+	if isTimeout || isClosedByPeer(err) {
+		err = c.withStep(err, isTimeout)
+	}
+	if isTimeout {
 		// After a plain timeout sarama would reuse the connection and match the late response to its next
 		// request.
-		err = fmt.Errorf("%w: %w", err, io.ErrUnexpectedEOF)
+		err = marked(err, io.ErrUnexpectedEOF)
 	}
 	return n, err
+}
+
+// withStep adds to a timeout or a hang-up how far a new connection has come. A listener with SASL
+// answers ApiVersions, and hangs up on any other request that comes before a login.
+func (c *checkedConn) withStep(err error, isTimeout bool) error {
+	switch answered, awaited := c.filter.lastAndNext(); {
+	case !c.sawResponse:
+		return fmt.Errorf("%w: %w", errFirstRequest, err)
+	case awaited == apiSASLHandshake, awaited == apiSASLAuthenticate:
+		return fmt.Errorf("%w: %w", errLogin, err)
+	case answered == apiVersions && awaited == apiMetadata && !isTimeout:
+		return marked(err, errNoLogin)
+	default:
+		return err
+	}
 }
 
 // scan tracks response boundaries across reads.
@@ -75,7 +94,7 @@ func (c *checkedConn) scan(p []byte) error {
 		c.prefix, p = append(c.prefix, p[:n]...), p[n:]
 		if len(c.prefix) >= 2 && c.prefix[0] == 21 && c.prefix[1] == 3 {
 			// A TLS alert. As a length it would exceed 300 MiB.
-			return handshakeError{fmt.Errorf("%w: %w", errTLSRequired, io.ErrUnexpectedEOF)}
+			return handshakeError{marked(errTLSRequired, io.ErrUnexpectedEOF)}
 		}
 		if len(c.prefix) < lengthBytes {
 			return nil
@@ -96,5 +115,8 @@ func (c *checkedConn) lengthError(length uint32) error {
 	if c.sawResponse {
 		return fmt.Errorf("the broker's response has %d bytes, which is not between %d and %d: %w", length, minResponseBytes, maxResponseBytes, io.ErrUnexpectedEOF)
 	}
-	return fmt.Errorf("%w: %w", errNotKafka, io.ErrUnexpectedEOF)
+	return marked(fmt.Errorf("%w%s", errNotKafka, otherProtocols[string(c.prefix)]), io.ErrUnexpectedEOF)
 }
+
+// otherProtocols has the first bytes with which other servers refuse a Kafka request.
+var otherProtocols = map[string]string{"HTTP": ", but answers in HTTP", "E\x00\x00\x00": ", but answers like PostgreSQL"}

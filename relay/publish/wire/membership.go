@@ -51,7 +51,7 @@ func (c *Client) verify(broker *sarama.Broker) error {
 	}
 	found, err := c.config.askBroker(broker)
 	if err != nil {
-		return err
+		return c.advertised(broker, err)
 	}
 	return c.admit(broker, found)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// ProblemOf names the operation that has failed, and gives the error its code.
+// ProblemOf names the operation that has failed, and gives the error its code and its advice.
 func ProblemOf(operation string, err error) *problem.Problem {
 	if inner, ok := errors.AsType[*problem.Problem](err); ok {
 		return problem.WithCode(inner.Code, fmt.Errorf("%s: %w", operation, inner.Err), inner.Details...)
@@ -24,7 +24,10 @@ func ProblemOf(operation string, err error) *problem.Problem {
 		err = sarama.ErrSASLAuthenticationFailed // The broker's message could echo the credentials.
 	}
 	v := Classify(err)
-	found := problem.WithCode(cmp.Or(v.Code, problem.BrokerFailed), fmt.Errorf("%s: %w", operation, err))
+	found := problem.WithCode(cmp.Or(v.Code, problem.BrokerFailed), &rewordedError{plainWords.Replace(operation + ": " + err.Error()), err})
+	if a, ok := adviceOn(found.Code, err); ok {
+		found.Err, v.Detail = fmt.Errorf("%w; %s", found.Err, a.text), a.detail
+	}
 	// A TopicError comes from creating a topic. It gets no explanation, because the explanation would
 	// name the rights to publish, and creating needs another right.
 	if reason := ownReason(err); reason != "" && !errors.As(err, new(*sarama.TopicError)) {
@@ -38,6 +41,9 @@ func ProblemOf(operation string, err error) *problem.Problem {
 
 // ownReason explains an error code whose usual text does not help a user. It is empty for others.
 func ownReason(err error) string {
+	if refused, ok := errors.AsType[*batchError](err); ok && refused.explanation != "" {
+		return refused.explanation
+	}
 	if v := Classify(err); v.Class != ClassEvent {
 		return v.Reason
 	}
@@ -75,15 +81,20 @@ type batchError struct {
 	message string
 	// records holds the messages about single records, by index in the batch.
 	records map[int]string
+	// explanation is the relay's own, and may be empty.
+	explanation string
 }
 
 func (e *batchError) Error() string { return e.code.Error() }
 
 func (e *batchError) Unwrap() error { return e.code }
 
-// BatchError returns the error for a batch that the broker has refused.
-func (c *Client) BatchError(b *sarama.ProduceResponseBlock) error {
+// BatchError returns the error for a batch that the leader has refused.
+func (c *Client) BatchError(leader *sarama.Broker, b *sarama.ProduceResponseBlock) error {
 	e := &batchError{code: b.Err, message: sanitize(b.ErrorMessage, c.login), records: map[int]string{}}
+	if errors.Is(b.Err, sarama.ErrNotLeaderForPartition) {
+		e.explanation = c.explainNotLeader(leader)
+	}
 	for _, r := range b.RecordErrors {
 		e.records[int(r.BatchIndex)] = sanitize(r.BatchIndexErrorMessage, c.login)
 	}
@@ -119,7 +130,11 @@ func MeaningOf(err error) string {
 	if code, ok := errors.AsType[sarama.KError](err); ok {
 		return cmp.Or(ownReason(err), code.Error())
 	}
-	return "the leader of a partition is unreachable"
+	const unreachable = "the leader of a partition is unreachable"
+	if failed, ok := errors.AsType[*advertisedError](err); ok {
+		return unreachable + ": " + failed.broker
+	}
+	return unreachable
 }
 
 // RecordMessage is the broker's message about the record at an index of a refused batch, or about

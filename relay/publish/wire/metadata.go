@@ -289,7 +289,7 @@ func (c *Client) Connect(ctx context.Context, brokers []*sarama.Broker) error {
 	_, err := await(ctx, c, func() (struct{}, error) {
 		for _, broker := range brokers {
 			if err := connected(broker); err != nil {
-				return struct{}{}, err
+				return struct{}{}, c.advertised(broker, err)
 			}
 		}
 		return struct{}{}, nil
@@ -317,13 +317,13 @@ func (c *Client) AskCluster(ctx context.Context, broker *sarama.Broker, topics [
 			return response{}, err
 		}
 		answer, described, err := requestMetadata(broker, topics)
-		if err == nil {
-			err = c.admit(broker, answer)
+		if err != nil {
+			return response{}, fmt.Errorf("request metadata: %w", err)
 		}
-		return response{answer.ClusterID, described}, err
+		return response{answer.ClusterID, described}, c.admit(broker, answer)
 	})
 	if err != nil {
-		return found, nil, unsentError{fmt.Errorf("ask %s for the id of the cluster: %w", broker.Addr(), err)}
+		return found, nil, unsentError{c.advertised(broker, err)}
 	}
 	found = ClusterIDs{ID: cmp.Or(got.clusterID, c.source.Load().ClusterID), TopicIDs: map[string][16]byte{}}
 	failed = map[string]error{}
@@ -381,7 +381,7 @@ func (c *Client) createTopic(name string, detail *sarama.TopicDetail) (created b
 	details := map[string]*sarama.TopicDetail{name: detail}
 	response, err := controller.CreateTopics(sarama.NewCreateTopicsRequest(kafkaVersion, details, c.config.RequestTimeout, false))
 	if err != nil {
-		return false, err
+		return false, c.advertised(controller, err)
 	}
 	switch result := response.TopicErrors[name]; {
 	case result == nil:

@@ -60,9 +60,6 @@ func (s *loginSpacing) turnAt(address string) chan struct{} {
 	return s.turns[address]
 }
 
-// apiSASLHandshake is the key of the request that begins each login.
-const apiSASLHandshake = 17
-
 // spacedConn makes a reauthentication wait for its turn. The first login has had its turn before
 // the dial. The wait comes before the SASL handshake, and that is safe: sarama signs the token only
 // after the handshake, so the token does not age, and it writes no records until the login is done,

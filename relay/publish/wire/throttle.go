@@ -51,10 +51,13 @@ type requestType struct{ api, version int16 }
 
 // The numbers are those of https://kafka.apache.org/protocol.
 const (
-	apiProduce         = 0
-	apiMetadata        = 3
-	apiInitProducerID  = 22
-	apiDescribeConfigs = 32
+	apiProduce          = 0
+	apiMetadata         = 3
+	apiSASLHandshake    = 17
+	apiVersions         = 18
+	apiInitProducerID   = 22
+	apiDescribeConfigs  = 32
+	apiSASLAuthenticate = 36
 
 	// produceVersion is the last version whose response ends with the throttle time.
 	produceVersion = 8
@@ -133,6 +136,17 @@ func (f *throttleFilter) beginResponse(length int) bool {
 	f.current, f.pending = f.pending[0], f.pending[1:]
 	f.seen, f.offset, f.millis = 0, f.current.throttleOffset(length), 0
 	return true
+}
+
+// lastAndNext returns the key of the request that was answered last, and that of the one whose
+// response is due, or -1.
+func (f *throttleFilter) lastAndNext() (answered, awaited int16) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if len(f.pending) == 0 {
+		return f.current.api, -1
+	}
+	return f.current.api, f.pending[0].api
 }
 
 // strip zeroes the bytes of the throttle time in the next part of the response.
