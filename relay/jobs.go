@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/schema"
@@ -24,7 +25,7 @@ func (r *Relay) jobs() []job.Job {
 	return []job.Job{
 		r.reloadCredentials, r.checkSchema, r.auditProgress, r.watchJournal,
 		r.watchBroker, r.watchKafkaCluster, r.watchRegistry, r.watchKeySubjects, r.watchStalls, r.connectSpare,
-		r.connectOneWorker,
+		r.connectOneWorker, r.watchNewConnections,
 	}
 }
 
@@ -75,6 +76,23 @@ func (r *Relay) requestSchemaCheck() {
 func (r *Relay) watchJournal(ctx context.Context) {
 	if r.settings.Delivery == settings.ExactlyOnce {
 		r.auditor.WatchJournal(ctx, r.checker.FindJournalLocks)
+	}
+}
+
+const watchNewConnectionsEvery = 5 * time.Second
+
+// watchNewConnections reports what the pool has learnt in the course of its work, because open
+// sessions hide a database that takes no new ones.
+func (r *Relay) watchNewConnections(ctx context.Context) {
+	for last := (problem.Problem{Code: problem.OK}); job.Sleep(ctx, watchNewConnectionsEvery) == nil; {
+		cause := problem.Problem{Code: problem.OK}
+		if refusal := r.db.RecentRefusal(); refusal != nil {
+			cause = Diagnose(pipeline.Database, refusal)
+		}
+		if !cause.Same(last) {
+			last = cause
+			r.observe(pipeline.NewConnectionsChanged{Cause: cause})
+		}
 	}
 }
 

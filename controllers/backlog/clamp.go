@@ -37,6 +37,9 @@ func clamp(r report.Report) report.Report {
 	if r.SchemaRegistry != nil {
 		r.SchemaRegistry = new(clampHealth(*r.SchemaRegistry))
 	}
+	if r.NewConnections != nil {
+		r.NewConnections = new(clampHealth(*r.NewConnections))
+	}
 	r.RefusedCredentials = maps.Clone(r.RefusedCredentials) // Its keys are only looked up.
 	for of, h := range r.RefusedCredentials {
 		r.RefusedCredentials[of] = clampHealth(h)

@@ -142,6 +142,12 @@ var Catalog = []Condition{
 		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can use the database.", ""},
 			refusedCredentials(ReasonDatabaseCredentialsRefused),
+			{
+				ReasonNewConnectionsFail, "True",
+				"Warning: relays work on their open sessions, but one has [failed to open another](../guides/connections.md#when-the-server-refuses-new-connections).",
+				"If the server is in a [smart shutdown](../operations/database.md#smart-shutdown), finish it with a fast one. " +
+					"Otherwise start from the step in the message. A relay that restarts meanwhile may be unable to connect.",
+			},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
 		}, reasonsOf(append(problem.Database.Rows(), problem.Unknown))...),
 	},

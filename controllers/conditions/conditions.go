@@ -49,7 +49,7 @@ func IsUnhealthy(c *metav1.Condition) bool {
 func IsWarning(c *metav1.Condition) bool {
 	return c != nil && c.Status == metav1.ConditionTrue &&
 		slices.Contains([]string{
-			ReasonRivalWaiting, ReasonDestinationUnprotected, ReasonTopicUnavailable, ReasonVersionNotPinned,
+			ReasonRivalWaiting, ReasonDestinationUnprotected, ReasonTopicUnavailable, ReasonVersionNotPinned, ReasonNewConnectionsFail,
 			ReasonDatabaseCredentialsRefused, ReasonBrokerCredentialsRefused, ReasonRegistryCredentialsRefused, ReasonCollectorCredentialsRefused,
 		}, c.Reason)
 }

@@ -21,6 +21,7 @@ var (
 	ReasonLeaseLongEnough        = declare("LeaseLongEnough")
 	ReasonLeaseTooShort          = declare("LeaseTooShort")
 	ReasonManual                 = declare("Manual")
+	ReasonNewConnectionsFail     = declare("NewConnectionsFail")
 	ReasonNoFailedEvents         = declare("NoFailedEvents")
 	ReasonNoRelayAnswers         = declare("NoRelayAnswers")
 	ReasonNotProven              = declare("NotProven")

@@ -99,8 +99,24 @@ func combineHealth(o backlog.Observation, pick func(report.Report) report.Health
 }
 
 func (s *relayScope) setDatabaseReachable(status *v1alpha1.OutboxRelayStatus) {
-	s.setHealth(status, v1alpha1.ConditionDatabaseReachable, databaseHealth(s.observation), problem.Database,
-		conditions.ReasonReachable, "the relays can use the database")
+	reason, message := conditions.ReasonReachable, "the relays can use the database"
+	// Relays that report nothing do not count, because they may not have needed a new connection.
+	refused := combineHealth(s.observation, func(r report.Report) report.Health {
+		return ptr.Deref(r.NewConnections, report.Health{Code: problem.Unchecked})
+	})
+	if refused.affected > 0 {
+		reason, message = conditions.ReasonNewConnectionsFail, newConnectionsMessage(&s.relay.Spec, refused)
+	}
+	s.setHealth(status, v1alpha1.ConditionDatabaseReachable, databaseHealth(s.observation), problem.Database, reason, message)
+}
+
+// newConnectionsMessage names a shutdown unless the server has given another reason.
+func newConnectionsMessage(spec *v1alpha1.OutboxRelaySpec, refused fleetHealth) string {
+	text := "the relays work on their open sessions, but have failed to open another"
+	if refused.code == problem.Unreachable {
+		text += "; the server may be in a smart shutdown, which waits for these sessions and delays a failover"
+	}
+	return text + "; last seen: " + remedies.Message(problem.Database.Row(refused.code), spec, refused.details)
 }
 
 func (s *relayScope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {

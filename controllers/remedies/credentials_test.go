@@ -65,7 +65,7 @@ func TestRemediesNameCredentialSources(t *testing.T) {
 		{parts, problem.Database, problem.CredentialsMissing, []string{"password"}, `Secret "user" with key "password" is missing: create it, or correct spec.database.passwordFrom`},
 		{parts, problem.Database, problem.CredentialsInvalid, []string{"username"}, `Secret "user" with key "name" cannot be read: write username`},
 		{parts, problem.Database, problem.AuthenticationFailed, nil, `in Secret "user" with key "name" and Secret "user" with key "password"`},
-		{parts, problem.Database, problem.Unreachable, nil, "host and port in spec.database and"},
+		{parts, problem.Database, problem.Unreachable, nil, "the address in spec.database,"},
 		{token, problem.Broker, problem.CredentialsMissing, []string{"token"}, "spec.kafka.authentication.tokenFrom"},
 		{token, problem.Broker, problem.CredentialsInvalid, []string{"token"}, "holds no bearer token"},
 		{token, problem.Broker, problem.AuthenticationFailed, nil, `refuses the token in Secret "msk"`},

@@ -47,7 +47,7 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"unreachable database": {
 			databaseProblem(problem.Unreachable), v1alpha1.ConditionDatabaseReachable,
 			"DatabaseUnreachable",
-			`no connection to the database: check that it is running, and check the host and port in Secret "orders-db-app" with key "uri" and your network policies`,
+			`no connection to the database, as during a restart or a failover: the relays keep trying the address in Secret "orders-db-app" with key "uri", and log what they see`,
 			conditions.ReasonRelaysRunning, status.CurrentStatus,
 		},
 		"weaker TLS than asked for": {

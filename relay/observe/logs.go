@@ -22,7 +22,7 @@ const minLoggedStall = 2 * time.Second
 // credential.
 func Logs(log *slog.Logger, defaultTopic string) pipeline.Observer {
 	return pipeline.Observers(logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log), logAudit(log),
-		logRegistry(log), logUnpublished(log), logUnrecorded(log), logRole(log), logExpiredClaims(log), logTakenShards(log))
+		logRegistry(log), logUnpublished(log), logUnrecorded(log), logRole(log), logExpiredClaims(log), logTakenShards(log), logResumption(log))
 }
 
 // logEachBatch logs the size and duration of each step of a batch, but no key or payload. An idle
@@ -286,8 +286,8 @@ var notPublishingRemedies = map[problem.Code]string{
 	problem.RowsNotServed: "run `relayfleet schema check`, and look for locked rows, a slow broker and errors in the logs of all relays",
 }
 
-// logAudit logs each change of the audit's verdict. A relay without shards sends nothing and cannot
-// see what the broker refuses, so it refers to the other relays if it finds no cause.
+// logAudit logs each verdict that publishing has stopped. A relay without shards sends nothing and
+// cannot see what the broker refuses, so it refers to the other relays if it finds no cause.
 func logAudit(log *slog.Logger) pipeline.Observer {
 	var hasNoShards atomic.Bool
 	return func(notice pipeline.Notice) {
@@ -305,7 +305,35 @@ func logAudit(log *slog.Logger) pipeline.Observer {
 			log.Error("publishing has stopped", "symptom", n.Code, "cause", n.Cause, "dependency", n.Dependency)
 		case n.IsNotPublishing():
 			log.Error("publishing has stopped", "symptom", n.Code, "cause", n.Cause, "remedy", notPublishingRemedies[n.Code])
-		case n.WasNotPublishing && n.Code == problem.OK:
+		}
+	}
+}
+
+// logResumption logs that publishing has resumed once the audit finds nothing wrong and this relay
+// has published an event. The verdict alone does not show it: the audit also passes as soon as it
+// can read the table again.
+func logResumption(log *slog.Logger) pipeline.Observer {
+	var (
+		mu                                sync.Mutex
+		isStopped, isPassed, hasPublished bool
+	)
+	return func(notice pipeline.Notice) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch n := notice.(type) {
+		case pipeline.Settled:
+			hasPublished = hasPublished || n.Rows.Sent > 0
+		case pipeline.Audited:
+			isPassed = n.Code == problem.OK
+			if n.IsNotPublishing() {
+				isStopped, hasPublished = true, false
+			}
+			if isStopped && isPassed && !hasPublished {
+				log.Info("audit passes again, but this relay has not published an event yet")
+			}
+		}
+		if isStopped && isPassed && hasPublished {
+			isStopped = false
 			log.Info("publishing has resumed")
 		}
 	}

@@ -114,3 +114,23 @@ func TestShardsAreLoggedOnlyWhenTheRelayGainsSome(t *testing.T) {
 	const line = `\S+ level=INFO msg="free shards taken over" `
 	require.Regexp(t, "^"+line+"shards=16 owned=16\n"+line+"shards=21 owned=32\n$", text.String())
 }
+
+func TestResumptionIsLoggedOnlyAfterAPublishedEvent(t *testing.T) {
+	stopped := pipeline.Audited{Publishing: report.Publishing{Code: problem.TableUnusable}}
+	passed := pipeline.Audited{Publishing: report.Publishing{Code: problem.OK}, WasNotPublishing: true}
+	sent, retried := pipeline.Settled{Rows: event.RowCounts{Sent: 1}}, pipeline.Settled{Rows: event.RowCounts{Retried: 1}}
+	var text bytes.Buffer
+	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+	linesAfter := func(notices ...pipeline.Notice) int {
+		text.Reset()
+		for _, notice := range notices {
+			observe(notice)
+		}
+		return strings.Count(text.String(), "publishing has resumed")
+	}
+	require.Zero(t, linesAfter(sent, stopped, passed, retried))
+	require.Contains(t, text.String(), "audit passes again")
+	require.Equal(t, 1, linesAfter(sent, sent))
+	require.Zero(t, linesAfter(stopped, sent), "other shards may publish while one is stuck")
+	require.Equal(t, 1, linesAfter(passed, sent))
+}

@@ -34,6 +34,8 @@ type Tracker struct {
 		refusingTopics []report.RefusingTopic
 		collector      problem.Code
 		credentials    map[report.Credentials]health
+		// newConnections is nil unless they fail.
+		newConnections *health
 		// listenErr is meaningful once listens is set.
 		listens       bool
 		listenErr     error
@@ -113,6 +115,11 @@ func (t *Tracker) updateState(notice pipeline.Notice) {
 		t.mu.collector = n.Code
 	case pipeline.CredentialsChecked:
 		t.mu.credentials[n.Of] = health{n.Cause, time.Now()}
+	case pipeline.NewConnectionsChanged:
+		t.mu.newConnections = nil
+		if n.Cause.Code != problem.OK {
+			t.mu.newConnections = &health{n.Cause, time.Now()}
+		}
 	case pipeline.SchemaChecked:
 		t.mu.findings = n.Warnings
 	}
@@ -238,6 +245,9 @@ func (t *Tracker) Report() report.Report {
 	r.Table, r.Ownership = t.mu.table.report(), new(t.mu.ownership)
 	if t.mu.registry != nil {
 		r.SchemaRegistry = new(t.mu.registry.report())
+	}
+	if t.mu.newConnections != nil {
+		r.NewConnections = new(t.mu.newConnections.report())
 	}
 	r.RefusedCredentials = t.refusedCredentials()
 	copyOwnershipError(&r)

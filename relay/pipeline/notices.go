@@ -147,6 +147,9 @@ type (
 		Of    report.Credentials
 		Cause problem.Problem
 	}
+	// NewConnectionsChanged carries the reason why the relay has lately failed to open another
+	// connection to the database, or OK.
+	NewConnectionsChanged struct{ Cause problem.Problem }
 	// ProcessStalled carries the longest process stall of the last second, normally close to 0.
 	ProcessStalled struct{ Duration time.Duration }
 )
@@ -168,32 +171,33 @@ func (n RegistryChanged) Cause() problem.Problem {
 	return problem.Problem{Code: n.Problem.Code, Details: n.Problem.Details}
 }
 
-func (Claimed) isNotice()              {}
-func (Published) isNotice()            {}
-func (PoisonSuspected) isNotice()      {}
-func (Renewed) isNotice()              {}
-func (Settled) isNotice()              {}
-func (SettleFailed) isNotice()         {}
-func (InFlightChanged) isNotice()      {}
-func (BreakerTripped) isNotice()       {}
-func (BreakerReset) isNotice()         {}
-func (BacklogSampled) isNotice()       {}
-func (NotifyTriggerChanged) isNotice() {}
-func (WokenUp) isNotice()              {}
-func (Purged) isNotice()               {}
-func (RateLimited) isNotice()          {}
-func (Audited) isNotice()              {}
-func (SchemaChecked) isNotice()        {}
-func (OwnershipChecked) isNotice()     {}
-func (InDoubtCounted) isNotice()       {}
-func (ListenerChanged) isNotice()      {}
-func (ShardsCounted) isNotice()        {}
-func (PartitionsChanged) isNotice()    {}
-func (TopicsRefusing) isNotice()       {}
-func (Throttled) isNotice()            {}
-func (RegistryChanged) isNotice()      {}
-func (EarlierVersionUsed) isNotice()   {}
-func (SpansCounted) isNotice()         {}
-func (CollectorJudged) isNotice()      {}
-func (CredentialsChecked) isNotice()   {}
-func (ProcessStalled) isNotice()       {}
+func (Claimed) isNotice()               {}
+func (Published) isNotice()             {}
+func (PoisonSuspected) isNotice()       {}
+func (Renewed) isNotice()               {}
+func (Settled) isNotice()               {}
+func (SettleFailed) isNotice()          {}
+func (InFlightChanged) isNotice()       {}
+func (BreakerTripped) isNotice()        {}
+func (BreakerReset) isNotice()          {}
+func (BacklogSampled) isNotice()        {}
+func (NotifyTriggerChanged) isNotice()  {}
+func (WokenUp) isNotice()               {}
+func (Purged) isNotice()                {}
+func (RateLimited) isNotice()           {}
+func (Audited) isNotice()               {}
+func (SchemaChecked) isNotice()         {}
+func (OwnershipChecked) isNotice()      {}
+func (InDoubtCounted) isNotice()        {}
+func (ListenerChanged) isNotice()       {}
+func (ShardsCounted) isNotice()         {}
+func (PartitionsChanged) isNotice()     {}
+func (TopicsRefusing) isNotice()        {}
+func (Throttled) isNotice()             {}
+func (RegistryChanged) isNotice()       {}
+func (EarlierVersionUsed) isNotice()    {}
+func (SpansCounted) isNotice()          {}
+func (CollectorJudged) isNotice()       {}
+func (CredentialsChecked) isNotice()    {}
+func (NewConnectionsChanged) isNotice() {}
+func (ProcessStalled) isNotice()        {}

@@ -150,6 +150,7 @@ func (c Config) connection(found credentials) (*pgx.ConnConfig, error) {
 	}
 	c.setSession(parsed)
 	c.limitMemory(parsed)
+	requirePostgreSQL(&parsed.Config)
 	return parsed, nil
 }
 

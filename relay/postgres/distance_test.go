@@ -2,8 +2,6 @@ package postgres_test
 
 import (
 	"context"
-	"regexp"
-	"strconv"
 	"testing"
 	"time"
 
@@ -78,18 +76,13 @@ func TestStartTakesFewRoundTrips(t *testing.T) {
 	}
 }
 
-func TestTimeoutNamesTheDistance(t *testing.T) {
+// A busy CPU slows a login down just as distance does.
+func TestTimeoutAfterASlowLoginGuessesNoCause(t *testing.T) {
 	t.Parallel()
-	o, db, proxy := behindProxy(t, settings.PresetQueue)
+	_, db, proxy := behindProxy(t, settings.PresetQueue)
 	proxy.Delay(60*time.Millisecond, 0)
-	ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond) // The check takes more than 13 round trips.
-	defer cancel()
-	err := checkerOf(o, db).Check(ctx)
+	require.NoError(t, db.Refresh(t.Context()))
+	err := db.HandleError(context.DeadlineExceeded)
 	requireCode(t, problem.Unreachable, err)
-	named := regexp.MustCompile(`distance: a round trip to the database took (\d+) ms`).FindAllStringSubmatch(db.HandleError(err).Error(), -1)
-	require.Len(t, named, 1, err.Error())
-	milliseconds, _ := strconv.Atoi(named[0][1])
-	require.GreaterOrEqual(t, milliseconds, 120)
-	require.NotContains(t, db.HandleError(context.Canceled).Error(), "distance")
-	require.NotContains(t, o.Open(t).HandleError(context.DeadlineExceeded).Error(), "distance", "this DB has measured nothing")
+	require.EqualError(t, err, context.DeadlineExceeded.Error())
 }

@@ -26,7 +26,14 @@ func Classify(err error) *problem.Problem {
 	if p, ok := errors.AsType[*problem.Problem](err); ok {
 		return &problem.Problem{Code: p.Code, Details: p.Details, Overload: p.Overload, Err: withExplanation(withoutConfig(err))}
 	}
+	isConnecting := is[*pgconn.ConnectError](err)
 	err = withExplanation(withoutConfig(err))
+	if isTooOld(err) {
+		return stepProblem(problem.DatabaseFailed, problem.DetailTooOld, err)
+	}
+	if p := connectionProblem(err); isConnecting && p != nil {
+		return p
+	}
 	if code(err) == problem.TLSFailed {
 		return tlsProblem(err)
 	}
@@ -84,6 +91,8 @@ func code(err error) problem.Code {
 	switch {
 	case errors.As(err, &server) && server.Code == protocolViolation && strings.Contains(server.Message, "startup parameter"):
 		return problem.CredentialsInvalid // A pooler, in any mode, refuses a parameter of the URI and names it.
+	case errors.As(err, &server) && server.Code == protocolViolation && strings.Contains(server.Message, "authentication failed"):
+		return problem.AuthenticationFailed // PgBouncer has one SQLSTATE for all its errors.
 	case errors.As(err, &server) && strings.HasPrefix(server.Code, accessRuleViolation) && strings.Contains(server.Where, "PL/"):
 		return problem.StatementRefused // The missing grant, table or column is one that a trigger needs, not the outbox's.
 	case errors.As(err, &server):
@@ -94,7 +103,7 @@ func code(err error) problem.Code {
 		return problem.TLSTooWeak
 	case isTLS(err):
 		return problem.TLSFailed
-	case isNetwork(err):
+	case isNetwork(err), errors.Is(err, errNotPostgreSQL):
 		return problem.Unreachable
 	}
 	return problem.DatabaseFailed
@@ -224,10 +233,6 @@ func (db *DB) HasMet(err error) bool {
 	return ok && latest != nil && latest.Code == server.Code && latest.Message == server.Message
 }
 
-// farAway is the round-trip time from which distance is a likely cause of timeouts: a start takes
-// dozens of round trips.
-const farAway = 100 * time.Millisecond
-
 // distance is the round-trip time to the database, as the latest login has measured it.
 type distance struct{ nanoseconds atomic.Int64 }
 
@@ -255,34 +260,13 @@ func (t *loginTimer) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// farError is a timeout while the database is far away.
-type farError struct {
-	cause     error
-	roundTrip time.Duration
-}
-
-func (e farError) Unwrap() error { return e.cause }
-
-func (e farError) Error() string {
-	return fmt.Sprintf("%v (the likely cause is the distance: a round trip to the database took %d ms; run relays closer to it)",
-		e.cause, e.roundTrip.Milliseconds())
-}
-
 // Classify is like the package's function Classify, with what db knows added. It explains an error
-// that a pooler has caused by changing the backend, and adds the round-trip time to a timeout if
-// the database is far away. It also tells a cloud identity when its login was refused.
+// that a pooler has caused by changing the backend, and tells a cloud identity when its login was
+// refused.
 func (db *DB) Classify(err error) *problem.Problem {
-	p, roundTrip := Classify(db.explainChangedBackend(err)), db.config.distance.roundTrip()
+	p := Classify(db.explainChangedBackend(err))
 	if p != nil && p.Code == problem.AuthenticationFailed {
 		db.config.cloud.Refused()
-	}
-	if p == nil || roundTrip < farAway {
-		return p
-	}
-	_, isNamed := errors.AsType[farError](err)
-	isTimeout := errors.Is(err, context.DeadlineExceeded) || pgconn.Timeout(err) && !errors.Is(err, context.Canceled)
-	if isTimeout && !isNamed {
-		p.Err = farError{p.Err, roundTrip}
 	}
 	return p
 }

@@ -30,6 +30,7 @@ func TestClassify(t *testing.T) {
 	}{
 		{server("28P01"), problem.AuthenticationFailed},
 		{server("28000"), problem.AuthenticationFailed},
+		{&pgconn.PgError{Code: "08P01", Message: "SASL authentication failed"}, problem.AuthenticationFailed}, // PgBouncer
 		{server("3D000"), problem.DatabaseMissing},
 		{server("25006"), problem.ReadOnly},
 		{server("08006"), problem.Unreachable},

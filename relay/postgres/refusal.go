@@ -12,19 +12,39 @@ import (
 )
 
 // A server can refuse a further connection while the open ones work: the password has changed, a
-// limit is reached, or pg_hba.conf has been edited. Callers then take turns on the open ones.
+// limit is reached, pg_hba.conf has been edited, or a smart shutdown has begun. Callers then take
+// turns on the open ones.
 
 const (
 	// refusalPause keeps a busy relay from trying a refused login for each statement.
 	refusalPause = 2 * time.Second
 	// maxSharingWait ends the wait of a caller who holds the only open connection itself.
 	maxSharingWait = 10 * time.Second
+	// refusalLifetime ends the warning of a relay that needs no further connection, and so cannot
+	// learn that they work again. It is as long as CloudNativePG's smart shutdown by default.
+	refusalLifetime = 3 * time.Minute
 )
 
 // refusal is the latest failure to open a further connection.
 type refusal struct {
 	cause   *problem.Problem
 	retryAt time.Time
+}
+
+func (r *refusal) isRecent() bool { return r != nil && time.Since(r.retryAt) < refusalLifetime }
+
+// isAboutLogin is false if the server is full or takes no connections, whatever their credentials.
+func (r *refusal) isAboutLogin() bool {
+	return !r.cause.Overload && r.cause.Code != problem.Unreachable
+}
+
+// RecentRefusal returns why the pool's last attempt to add a connection has failed, or nil if that
+// attempt has worked or is long ago. It opens no connection. Refresh reports a refused login.
+func (db *DB) RecentRefusal() *problem.Problem {
+	if last := db.refusal.Load(); last.isRecent() && !last.isAboutLogin() {
+		return last.cause
+	}
+	return nil
 }
 
 // openOnlyKey marks the context of a caller who accepts only a connection that is already open.
@@ -82,9 +102,14 @@ func (db *DB) noteRefusal(err error, took time.Duration) bool {
 	// A full pooler refuses by letting the attempt time out. The pause grows with the length of the
 	// attempt, so that such attempts take at most a tenth of the time.
 	previous := db.refusal.Swap(&refusal{cause, time.Now().Add(refusalPause + 10*took)})
-	if previous == nil || previous.cause.Code != cause.Code {
-		db.config.Log.Warn("cannot open another connection, continuing with the open ones", "dependency", "database", "code", cause.Code, "error", cause)
+	if previous.isRecent() && previous.cause.Code == cause.Code {
+		return true
 	}
+	attributes := []any{"dependency", "database", "code", cause.Code, "error", cause}
+	if cause.Code == problem.Unreachable {
+		attributes = append(attributes, "remedy", "if the server is in a smart shutdown, which waits for these sessions, finish it with a fast one")
+	}
+	db.config.Log.Warn("cannot open another connection, continuing with the open ones", attributes...)
 	return true
 }
 
@@ -93,7 +118,7 @@ func (db *DB) noteRefusal(err error, took time.Duration) bool {
 // would not notice that logins work again.
 func (db *DB) retestRefusedLogin(ctx context.Context) error {
 	last, use := db.refusal.Load(), db.rotation.InUse()
-	if last == nil || use == nil || last.cause.Overload || last.cause.Code == problem.Unreachable {
+	if last == nil || use == nil || !last.isAboutLogin() {
 		return nil
 	}
 	err := db.testConnection(ctx, use.config)

@@ -3,12 +3,14 @@ package postgres_test
 import (
 	"log/slog"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -48,6 +50,7 @@ func TestRefusedConnectionLeavesTheWorkToTheOpenOne(t *testing.T) {
 			running.Wait()
 			require.Less(t, server.Accepted(), int64(statements), "a refused login is not tried for each statement")
 
+			require.Equal(t, refusesLogin, db.RecentRefusal() == nil, "each refusal has one warning")
 			if refusesLogin {
 				requireCode(t, problem.AuthenticationFailed, db.Refresh(t.Context()))
 				database.Exec(t, super, "ALTER ROLE "+d.Role+" LOGIN PASSWORD "+postgres.Literal(database.Server(t).Password(d.Role)))
@@ -60,6 +63,41 @@ func TestRefusedConnectionLeavesTheWorkToTheOpenOne(t *testing.T) {
 			require.ErrorContains(t, err, "not permitted to log in", "without an open connection it is an outage")
 		})
 	}
+}
+
+func TestSmartShutdownIsKnownUntilAConnectionWorks(t *testing.T) {
+	t.Parallel()
+	d := database.NewEmptyOn(t, database.StartServer(t), outbox.Table{Schema: "public"})
+	proxy := testnet.NewProxy(t, d.Server.Address())
+	d.WriteURI(t, proxy.URI(d.URI(d.Role)))
+	db := d.Open(t)
+	query := func() {
+		_, err := postgres.QueryRows[struct{ N int }](t.Context(), db, "SELECT 1 AS n")
+		assert.NoError(t, err)
+	}
+	_, release, err := db.Acquire(t.Context())
+	require.NoError(t, err)
+	require.NoError(t, d.Server.Process().Signal(syscall.SIGTERM))
+	assert.Eventually(t, func() bool {
+		conn, err := d.Server.Connect(t.Context(), d.Name)
+		return err != nil || conn.Close(t.Context()) != nil
+	}, waitTimeout, 10*time.Millisecond)
+	assert.Nil(t, db.RecentRefusal(), "the pool has needed no connection yet")
+
+	var running sync.WaitGroup
+	running.Go(query)
+	assert.Eventually(t, func() bool { return db.RecentRefusal() != nil }, waitTimeout, 10*time.Millisecond)
+	release()
+	running.Wait()
+	attempts := proxy.Accepted()
+	require.NoError(t, db.Refresh(t.Context()))
+	requireStep(t, db.RecentRefusal(), problem.Unreachable, problem.DetailNotAccepting, "takes no logins")
+	require.Equal(t, attempts, proxy.Accepted(), "nothing probes the server")
+
+	require.NoError(t, d.Server.Restart(t.Context()))
+	db.Reconnect()
+	query()
+	require.Nil(t, db.RecentRefusal())
 }
 
 type onWrite func()

@@ -46,5 +46,5 @@ func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
 	p := connect()
 	require.ErrorContains(t, p, "no subject alternative name")
 	require.Equal(t, []string{problem.DetailNoSubjectAltName}, p.Details)
-	require.Empty(t, connect("other.example").Details)
+	require.Equal(t, []string{problem.DetailOtherHost}, connect("other.example").Details)
 }

@@ -56,10 +56,10 @@ var (
 
 	TLSFailed = define("TLSFailed", Row{
 		Dependency: Database, Recovery: Misconfigured, Reason: "DatabaseTLSFailed",
-		Variants: []Variant{{
+		Variants: append([]Variant{{
 			DetailNoSubjectAltName,
 			"the database's certificate has no subject alternative name: reissue it with one, or use spec.database.tls.mode VerifyCA and no stricter sslmode",
-		}, identityUntrusted},
+		}, identityUntrusted}, databaseTLSSteps...),
 		Meaning: "The relays reject the server's certificate, or the server does not offer TLS.",
 		Action: "Set the CA in `database.tls.caFrom`, or omit that field if the CA is public, as with [RDS Proxy](../guides/aws-iam.md#rds-proxy). " +
 			"Check that the certificate covers the host in the URI. Cloud SQL's [shared CA](../guides/google-cloud.md#the-database) needs VerifyFull.",
@@ -76,9 +76,9 @@ var (
 
 	AuthenticationFailed = define("AuthenticationFailed", Row{
 		Dependency: Database, Recovery: Misconfigured, Reason: "DatabaseAuthenticationFailed",
-		Variants: []Variant{identityRefused},
-		Meaning:  "The database rejects the user name, the password or the cloud identity.",
-		Action:   "Correct the Secret. The relays pick up the change without a restart. " + identityGuides,
+		Variants: append([]Variant{identityRefused}, databaseLoginSteps...),
+		Meaning:  "The database rejects the user name, the password or the cloud identity, or `pg_hba.conf` does not admit the relays.",
+		Action:   "Correct the Secret, or what the message names on the server. The relays pick up the change without a restart. " + identityGuides,
 	}, Row{
 		Dependency: Broker, Recovery: Misconfigured, Reason: "BrokerAuthenticationFailed",
 		Variants: []Variant{identityRefused},
@@ -88,10 +88,11 @@ var (
 
 	Unreachable = define("Unreachable", Row{
 		Dependency: Database, Recovery: Outage, Reason: "DatabaseUnreachable",
-		Message:  "no connection to the database: check that it is running, and check the host and port in {uri} and your network policies",
-		Variants: []Variant{identityUnreachable},
+		Message:  "no connection to the database, as during a restart or a failover: the relays keep trying the address in {uri}, and log what they see",
+		Variants: append([]Variant{identityUnreachable}, databaseNetworkSteps...),
 		Meaning:  "The relays cannot connect to the database.",
-		Action:   "Check that the database is running. Then check the host, the port, your network policies and the [network latency](../guides/connections.md#distance).",
+		Action: "If the fleet has worked before, look for a restart or a failover of the database: the relays reconnect by themselves. " +
+			"Otherwise start from the [step that failed](../guides/connections.md#when-a-connection-fails), which the message names.",
 	}, Row{
 		Dependency: Broker, Recovery: Outage, Reason: "BrokerUnreachable",
 		Message:  "no connection to {brokers}: check that the broker is running, and check spec.kafka.bootstrapServers, the advertised listeners and your network policies",
@@ -136,10 +137,10 @@ var (
 	DatabaseFailed = define("DatabaseFailed", Row{
 		Dependency: Database, Severity: Blocking, Recovery: Outage,
 		Message:  "the database refuses statements: see the logs of the relays and of the database",
-		Variants: []Variant{{DetailDiskFull, DiskFullAdvice}},
-		Meaning: "Statements fail, perhaps because the [disk is full](../operations/troubleshooting.md#the-disk-is-full). " +
+		Variants: append([]Variant{{DetailDiskFull, DiskFullAdvice}}, databaseServerSteps...),
+		Meaning: "Statements fail, a connection limit is reached, PostgreSQL is too old, or the [disk is full](../operations/troubleshooting.md#the-disk-is-full). " +
 			"From `schema check`, this code means that the role or the database has a CONNECTION LIMIT below three.",
-		Action: "Look in the logs of the relays and the database for too many connections, a full disk or a server in recovery.",
+		Action: "Apply the fix in the message. If it names none, read the logs of the relays and the database.",
 		InRows: "A CONNECTION LIMIT of two is enough.",
 	})
 )

@@ -44,6 +44,28 @@ const (
 	DetailDiskFull = "diskFull"
 )
 
+// The values of Problem.Details that name the step at which a connection to the database has
+// failed, and what was seen there. database_steps.go has their messages.
+const (
+	DetailDNS               = "dns"
+	DetailTCPRefused        = "tcpRefused"
+	DetailTCPUnanswered     = "tcpUnanswered"
+	DetailHandshake         = "handshake"
+	DetailNotPostgreSQL     = "notPostgreSQL"
+	DetailNoTLS             = "noTLS"
+	DetailUnknownCA         = "unknownCA"
+	DetailOtherHost         = "otherHost"
+	DetailServerExpired     = "serverExpired"
+	DetailNotAccepting      = "notAccepting"
+	DetailTurnedAway        = "turnedAway"
+	DetailHBA               = "hba"
+	DetailHBAWithoutTLS     = "hbaWithoutTLS"
+	DetailNoLogin           = "noLogin"
+	DetailCertificateWanted = "certificateWanted"
+	DetailConnectionLimit   = "connectionLimit"
+	DetailTooOld            = "tooOld"
+)
+
 // RefusedTimestamp explains DetailClock in logs, rows and conditions.
 const RefusedTimestamp = "the timestamps of records come from the relay's clock, and are too far from the broker's: " +
 	"correct the clock that is wrong, or raise the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms"

@@ -39,8 +39,8 @@ var TopicUnavailable Code = "TopicUnavailable"
 var (
 	NotHeard = define("NotHeard", Row{
 		Dependency: Notifications,
-		Message: "relays do not receive notifications on {channel} and poll the table instead: check that the connection goes to a primary and bypasses poolers; " +
-			"the relays' logs have the details",
+		Message: "relays do not receive notifications on {channel} and poll the table instead: their logs say why; " +
+			"if this persists while DatabaseReachable is True, check that the connection bypasses poolers",
 		Meaning: "[Notifications do not reach](findings.md#missing-notifications) the relays.",
 		Action:  "Connect to the primary directly, without a pooler.",
 	})

@@ -61,6 +61,9 @@ type Report struct {
 
 	// RefusedCredentials has the credentials with which a relay that starts could not connect.
 	RefusedCredentials map[Credentials]Health `json:"refusedCredentials,omitempty"`
+	// NewConnections is set while the relay works on its open sessions with the database, and has
+	// lately failed to open another for a reason other than its credentials.
+	NewConnections *Health `json:"newConnections,omitempty"`
 
 	// Publishing is absent in reports of earlier versions.
 	Publishing Publishing `json:"publishing,omitzero"`

@@ -47,6 +47,8 @@ func TestAuditNamesALockedShard(t *testing.T) {
 	r.awaitLog("publishing has stopped")
 	unlock()
 	r.awaitVerdict(problem.OK, "")
+	require.NotContains(t, r.log(), "publishing has resumed")
+	f.produce(20)
 	r.awaitLog("publishing has resumed")
 }
 

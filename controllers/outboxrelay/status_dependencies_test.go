@@ -1,0 +1,35 @@
+package outboxrelay
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+func TestFailingNewConnectionsAreAWarning(t *testing.T) {
+	t.Parallel()
+	var status v1alpha1.OutboxRelayStatus
+	// The fleet's second relay is healthy.
+	messageWith := func(database problem.Code, refusal *report.Health) string {
+		status = runningScope(func(r *report.Report) { r.Database.Code, r.NewConnections = database, refusal }, healthy()).status(status)
+		return meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionDatabaseReachable).Message
+	}
+	unanswered := &report.Health{Code: problem.Unreachable, Details: []string{problem.DetailTCPUnanswered}}
+	require.Regexp(t, "smart shutdown.*TCP connection to the database gets no answer", messageWith(problem.OK, unanswered))
+	require.Equal(t, "Warning NewConnectionsFail", headlineOf(status))
+	require.True(t, meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionReady))
+
+	limit := messageWith(problem.OK, &report.Health{Code: problem.DatabaseFailed, Details: []string{problem.DetailConnectionLimit}})
+	require.Contains(t, limit, "max_connections")
+	require.NotContains(t, limit, "shutdown")
+
+	messageWith(problem.Unreachable, unanswered)
+	require.Equal(t, "Outage DatabaseUnreachable", headlineOf(status))
+	messageWith(problem.OK, nil)
+	require.Equal(t, "Publishing RelaysRunning", headlineOf(status))
+}

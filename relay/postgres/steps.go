@@ -1,0 +1,188 @@
+package postgres
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+)
+
+// This file finds the step at which a connection attempt has failed. An attempt can fail in several
+// ways, one for each address and for a fallback without TLS, and the one that got furthest counts.
+// The driver marks most steps only in its text, which tests pin.
+
+// connectionProblem explains the error of a connection attempt. It returns nil if it knows no step.
+func connectionProblem(err error) *problem.Problem {
+	code := code(err)
+	if step := failedStep(code, err); step != "" {
+		return stepProblem(code, step, err)
+	}
+	if code == problem.AuthenticationFailed { // It has no detail, because the operator's advice depends on the kind of login.
+		const origin = "user and password come from the connection URI, the database settings or a cloud identity"
+		return &problem.Problem{Code: code, Err: fmt.Errorf("%w (the login is refused; %s)", err, origin)}
+	}
+	return nil
+}
+
+// failedStep returns the detail for the error of a connection attempt, or "" if it shows no step.
+func failedStep(code problem.Code, err error) string {
+	switch {
+	case mentions(err, "AfterConnect error"), errors.Is(err, context.Canceled): // The login has worked, or was given up.
+		return ""
+	case code == problem.Unreachable:
+		return networkStep(err)
+	case code == problem.TLSFailed:
+		return tlsStep(err)
+	case code == problem.AuthenticationFailed:
+		return loginStep(err)
+	case code == problem.DatabaseFailed && hasState(err, "53300"):
+		return problem.DetailConnectionLimit
+	}
+	return ""
+}
+
+func networkStep(err error) string {
+	switch {
+	case mentions(err, "ValidateConnect failed"): // The login has worked.
+		return ""
+	case hasState(err, "57P03"):
+		return problem.DetailNotAccepting
+	case hasState(err, protocolViolation):
+		return problem.DetailTurnedAway
+	case errors.Is(err, errNotPostgreSQL):
+		return problem.DetailNotPostgreSQL
+	case mentions(err, "tls error", "failed to write", "failed to receive message", "failed SASL auth"):
+		return problem.DetailHandshake
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return problem.DetailTCPRefused
+	case mentions(err, "dial error") && !mentions(err, "dial unix"):
+		return problem.DetailTCPUnanswered
+	case is[*net.DNSError](err):
+		return problem.DetailDNS
+	}
+	return ""
+}
+
+func tlsStep(err error) string {
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+	switch {
+	case is[x509.UnknownAuthorityError](err):
+		return problem.DetailUnknownCA
+	case is[x509.HostnameError](err) && !lacksSubjectAltName(err):
+		return problem.DetailOtherHost
+	case isInvalid && invalid.Reason == x509.Expired:
+		return problem.DetailServerExpired
+	case is[tls.RecordHeaderError](err):
+		return problem.DetailNotPostgreSQL
+	case mentions(err, refusedTLS):
+		return problem.DetailNoTLS
+	}
+	return ""
+}
+
+// loginStep reads the server's message, because these refusals share one SQLSTATE. Of a translated
+// message it recognizes only the name of pg_hba.conf.
+func loginStep(err error) string {
+	switch {
+	case hasState(err, "28P01"), mentions(err, "authentication failed") && !mentions(err, "certificate authentication failed"):
+		return ""
+	case mentions(err, "is not permitted to log in"):
+		return problem.DetailNoLogin
+	case mentions(err, "requires a valid client certificate", "certificate authentication failed"):
+		return problem.DetailCertificateWanted
+	case mentions(err, ", no encryption", ", SSL off") && !mentions(err, ", SSL encryption", ", SSL on"):
+		return problem.DetailHBAWithoutTLS
+	case mentions(err, "pg_hba.conf"):
+		return problem.DetailHBA
+	}
+	return ""
+}
+
+// isTooOld says whether the server lacks the newest of the settings that every session needs. The
+// version is not compared, so that every server that has them keeps working.
+func isTooOld(err error) bool {
+	const undefinedObject = "42704"
+	return hasState(err, undefinedObject) && mentions(err, "idle_session_timeout")
+}
+
+func is[E error](err error) bool {
+	var target E
+	return errors.As(err, &target)
+}
+
+func mentions(err error, texts ...string) bool {
+	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(err.Error(), text) })
+}
+
+// hasState looks at the errors of all addresses, whereas errors.As finds only the first.
+func hasState(err error, state string) bool { return mentions(err, "(SQLSTATE "+state+")") }
+
+// settingNames turns the names in a condition's message into ones that also fit a relay without an
+// operator.
+var settingNames = strings.NewReplacer(
+	"{uri}", "the connection URI or the database settings",
+	"spec.database.tls.caFrom", "database.tls.caFrom, in caFile of a settings file, or in sslrootcert of --database-url",
+	"spec.database.tls.clientCertificateFrom", "database.tls.clientCertificateFrom, "+
+		"in certificateFile and privateKeyFile of a settings file, or in sslcert and sslkey of --database-url",
+	"spec.", "",
+	", which the relays log", "",
+)
+
+// stepProblem returns the problem with the given detail, explained as in the operator's condition.
+func stepProblem(code problem.Code, detail string, err error) *problem.Problem {
+	for _, variant := range problem.Database.Row(code).Variants {
+		if variant.Detail == detail {
+			err = fmt.Errorf("%w (%s)", err, settingNames.Replace(variant.Message))
+		}
+	}
+	return &problem.Problem{Code: code, Details: []string{detail}, Overload: isOverload(err), Err: err}
+}
+
+var errNotPostgreSQL = errors.New("unexpected first response")
+
+// requirePostgreSQL makes a connection fail with errNotPostgreSQL if another service answers. The
+// driver would take that answer for a refusal of TLS, or for the start of a huge message.
+func requirePostgreSQL(config *pgconn.Config) {
+	if config.SSLNegotiation == "direct" { // The first response is part of the TLS handshake.
+		return
+	}
+	dial := config.DialFunc
+	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return &checkedConn{Conn: conn}, nil
+	}
+}
+
+// checkedConn checks the first byte that the server sends.
+type checkedConn struct {
+	net.Conn
+	isChecked bool
+}
+
+// firstBytes are those with which PostgreSQL can begin: yes or no to TLS, an error, a request to
+// authenticate, or an offer of another protocol version.
+const firstBytes = "SNERv"
+
+func (c *checkedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if n == 0 || c.isChecked {
+		return n, err
+	}
+	c.isChecked = true
+	if strings.IndexByte(firstBytes, p[0]) < 0 {
+		return 0, errNotPostgreSQL
+	}
+	return n, err
+}
