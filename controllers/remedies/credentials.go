@@ -67,6 +67,21 @@ func registryObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	for i, h := range registry.Headers {
 		addSecret(all, problem.HeaderDetail(i), h.ValueFrom, field)
 	}
+	return namedObjects(all, details, field)
+}
+
+// collectorObjects names the certificate files that the details point to.
+func collectorObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	const field = "spec.tracing.collector"
+	collector, all := ptr.Deref(spec.Tracing, v1alpha1.Tracing{}).Collector, map[string]credentialFile{}
+	if collector != nil && collector.TLS != nil {
+		addCertificates(all, collector.TLS.CAFrom, collector.TLS.ClientCertificateFrom, field)
+	}
+	return namedObjects(all, details, field)
+}
+
+// namedObjects falls back on the field of the spec if the details point to none of its objects.
+func namedObjects(all map[string]credentialFile, details []string, field string) string {
 	objects, _ := lookupSources(all, details)
 	return cmp.Or(strings.Join(objects, " and "), "an object that "+field+" names")
 }

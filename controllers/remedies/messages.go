@@ -61,6 +61,12 @@ func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) stri
 			return TopicName(spec)
 		case "{registry}":
 			return RegistryName(spec)
+		case "{databaseObjects}":
+			return namedObjects(databaseSources(spec), details, "spec.database")
+		case "{brokerObjects}":
+			return namedObjects(brokerSources(spec), details, "spec.kafka")
+		case "{collectorObjects}":
+			return collectorObjects(spec, details)
 		case "{registryObjects}":
 			return registryObjects(spec, details)
 		case "{subjects}":

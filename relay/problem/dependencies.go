@@ -16,6 +16,14 @@ var (
 	identityUntrusted   = Variant{DetailIdentity, "the relays do not trust the certificate of the cloud provider's token service: check the identity's endpoints and caFrom"}
 )
 
+// These variants are for relays that get no OAuth token, and so never reach the broker.
+var (
+	tokenEndpointUnreachable = Variant{DetailTokenEndpoint, "the token endpoint in spec.kafka.authentication.oauth does not answer, " +
+		"or is out of service: the relays' logs say whether DNS, TCP or the request has failed"}
+	tokenEndpointUntrusted = Variant{DetailTokenEndpoint, "the TLS handshake with the token endpoint fails: " +
+		"check tokenEndpoint and caFrom in spec.kafka.authentication.oauth; the relays' logs say what is wrong"}
+)
+
 // identityGuides ends the action of a problem that a cloud identity can cause, where there is no
 // Secret to correct.
 const identityGuides = "If you use a cloud identity, check its setup for [AWS](../guides/aws-iam.md), [Azure](../guides/azure.md) or [Google Cloud](../guides/google-cloud.md)."
@@ -36,15 +44,16 @@ var (
 
 	CredentialsInvalid = define("CredentialsInvalid", Row{
 		Dependency: Database, Recovery: NeedsUser,
-		Variants: []Variant{identityInvalid},
+		Variants: append([]Variant{identityInvalid}, fileVariants("{databaseObjects}")...),
 		Meaning:  "The Secret for the database does not contain a valid URI or PEM data, or the URI has an [unsupported parameter](../guides/connections.md#uri-parameters).",
 		Action:   "Correct it as the message describes.",
 	}, Row{
 		Dependency: Broker, Recovery: NeedsUser, Reason: "BrokerCredentialsInvalid",
-		Variants: []Variant{identityInvalid},
+		Variants: append([]Variant{identityInvalid}, fileVariants("{brokerObjects}")...),
 		Meaning:  "A Secret for the broker is malformed.",
 		Action:   "Correct it as the message describes.",
-	}, registryMisconfigured("{registryObjects} cannot be read: certificates and keys must be PEM and match each other, and a token must not start with \"Bearer\""))
+	}, registryMisconfigured("{registryObjects} cannot be read: certificates and keys must be PEM and match each other, and a token must not start with \"Bearer\"",
+		fileVariants("{registryObjects}")...))
 
 	TLSTooWeak = define("TLSTooWeak", Row{
 		Dependency: Database, Recovery: NeedsUser,
@@ -56,27 +65,29 @@ var (
 
 	TLSFailed = define("TLSFailed", Row{
 		Dependency: Database, Recovery: Misconfigured, Reason: "DatabaseTLSFailed",
-		Variants: append([]Variant{{
+		Variants: append(append([]Variant{{
 			DetailNoSubjectAltName,
 			"the database's certificate has no subject alternative name: reissue it with one, or use spec.database.tls.mode VerifyCA and no stricter sslmode",
-		}, identityUntrusted}, databaseTLSSteps...),
+		}, identityUntrusted}, databaseTLSSteps...), alertVariants("the database", "spec.database")...),
 		Meaning: "The relays reject the server's certificate, or the server does not offer TLS.",
 		Action: "Set the CA in `database.tls.caFrom`, or omit that field if the CA is public, as with [RDS Proxy](../guides/aws-iam.md#rds-proxy). " +
 			"Check that the certificate covers the host in the URI. Cloud SQL's [shared CA](../guides/google-cloud.md#the-database) needs VerifyFull.",
 	}, Row{
 		Dependency: Broker, Recovery: Misconfigured, Reason: "BrokerTLSFailed",
 		Message: "no TLS connection to {brokers}: its certificate is not accepted, or the server does not offer TLS",
-		Variants: []Variant{
+		Variants: append([]Variant{
+			tokenEndpointUntrusted,
 			{DetailNoSubjectAltName, "the broker's certificate has no subject alternative name: reissue it with one, or set spec.kafka.tls.mode to VerifyCA"},
 			identityUntrusted,
-		},
+		}, alertVariants("{brokers}", "spec.kafka")...),
 		Meaning: "The relays reject the broker's certificate, or the port does not offer TLS.",
 		Action:  "Set the CA in `kafka.tls.caFrom`, and check the port.",
-	}, registryMisconfigured("no TLS connection to {registry}: a certificate is not accepted, or the port does not offer TLS; check spec.schemaRegistry.tls"))
+	}, registryMisconfigured("no TLS connection to {registry}: a certificate is not accepted, or the port does not offer TLS; check spec.schemaRegistry.tls",
+		httpTLSVariants("{registry}", "spec.schemaRegistry")...))
 
 	AuthenticationFailed = define("AuthenticationFailed", Row{
 		Dependency: Database, Recovery: Misconfigured, Reason: "DatabaseAuthenticationFailed",
-		Variants: append([]Variant{identityRefused}, databaseLoginSteps...),
+		Variants: append(append([]Variant{identityRefused}, databaseLoginSteps...), certificateLoginVariants...),
 		Meaning:  "The database rejects the user name, the password or the cloud identity, or `pg_hba.conf` does not admit the relays.",
 		Action:   "Correct the Secret, or what the message names on the server. The relays pick up the change without a restart. " + identityGuides,
 	}, Row{
@@ -96,13 +107,15 @@ var (
 	}, Row{
 		Dependency: Broker, Recovery: Outage, Reason: "BrokerUnreachable",
 		Message:  "no connection to {brokers}: check that the broker is running, and check spec.kafka.bootstrapServers, the advertised listeners and your network policies",
-		Variants: []Variant{identityUnreachable},
+		Variants: []Variant{tokenEndpointUnreachable, identityUnreachable},
 		Meaning:  "The relays cannot connect to the broker. Events wait in the table without using up their attempts.",
 		Action:   "Check that the broker is running. Then check `bootstrapServers`, the advertised listeners and your network policies.",
 	}, Row{
 		Dependency: Registry, Recovery: Outage, Reason: "RegistryUnreachable",
 		Message: "{registry} does not answer: check that it is running, and check spec.schemaRegistry.url and your network policies; " +
 			"events with a cached schema are still published, and the others wait",
+		Variants: withEnding(httpNetworkVariants("{registry}", "spec.schemaRegistry"),
+			"; events with a cached schema are still published, and the others wait"),
 		Meaning: "The registry does not respond, or returns errors. Events wait without using up their attempts.",
 		Action:  "Check that the registry is running. Then check `schemaRegistry.url` and your network policies.",
 	})
@@ -360,10 +373,10 @@ var (
 )
 
 // registryMisconfigured is the row of the codes that share the reason RegistryMisconfigured.
-func registryMisconfigured(message string) Row {
+func registryMisconfigured(message string, variants ...Variant) Row {
 	return Row{
 		Dependency: Registry, Recovery: Misconfigured, Reason: "RegistryMisconfigured",
-		Message: message,
+		Message: message, Variants: variants,
 		Meaning: "The URL path, the TLS settings, a Secret or the login is wrong.",
 		Action:  "Apply the fix in the message.",
 	}

@@ -63,6 +63,7 @@ var (
 	CollectorFailed = define("CollectorFailed", Row{
 		Dependency: Collector,
 		Message:    "the relays cannot export spans, although events are still published: their logs say why",
+		Variants:   collectorVariants(),
 		Meaning:    "Three exports in a row have failed for another reason, such as a network or TLS error or a missing Secret.",
 		Action:     "Check that the collector is running, and that `tracing.collector.url` is its OTLP/HTTP endpoint.",
 	})
