@@ -76,4 +76,14 @@ var checkMutations = []mutation{
 		overlay.Change{File: "relay/postgres/errors.go", Old: ` || server.Where != ""`},
 		test{"relay/postgres", "TestErrorsHaveDetailAndHintButNoData"},
 	},
+	{
+		"a connection that takes another service for PostgreSQL",
+		overlay.Change{File: "relay/postgres/credentials.go", Old: `requirePostgreSQL(&parsed.Config)`},
+		test{"relay/postgres", "TestFailedConnectionNamesItsStep"},
+	},
+	{
+		"a warning of failed connections that never ends",
+		overlay.Change{File: "relay/postgres/refusal.go", Old: ` && time.Since(r.retryAt) < refusalLifetime`},
+		test{"relay/postgres", "TestRefusalIsForgottenUnlessItRecurs"},
+	},
 }
