@@ -184,7 +184,9 @@ func (r *Relay) openExporter(name string) {
 		Collector: *s.Tracing.Collector, Fleet: s.Fleet, Instance: name, Topic: s.Topic,
 		Counted: func(exported, dropped int) { r.observe(pipeline.SpansCounted{Exported: exported, Dropped: dropped}) },
 		Failed:  func(err error) { job.LogFailure(r.log, "export spans", err) },
-		Judged:  func(code problem.Code) { r.observe(pipeline.CollectorJudged{Code: code}) },
+		Judged: func(code problem.Code, details []string) {
+			r.observe(pipeline.CollectorJudged{Code: code, Details: details})
+		},
 	})
 }
 

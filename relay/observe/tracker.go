@@ -32,7 +32,7 @@ type Tracker struct {
 		// partitions of the fleet's topic; 0: unknown.
 		partitions     int
 		refusingTopics []report.RefusingTopic
-		collector      problem.Code
+		collector      pipeline.CollectorJudged
 		credentials    map[report.Credentials]health
 		// newConnections is nil unless they fail.
 		newConnections *health
@@ -112,7 +112,7 @@ func (t *Tracker) updateState(notice pipeline.Notice) {
 	case pipeline.TopicsRefusing:
 		t.mu.refusingTopics = reportedTopics(n.Topics)
 	case pipeline.CollectorJudged:
-		t.mu.collector = n.Code
+		t.mu.collector = n
 	case pipeline.CredentialsChecked:
 		t.mu.credentials[n.Of] = health{n.Cause, time.Now()}
 	case pipeline.NewConnectionsChanged:
@@ -255,7 +255,8 @@ func (t *Tracker) Report() report.Report {
 	r.Backlog = t.backlog()
 	r.Findings, r.Publishing = t.mu.findings, t.mu.publishing
 	r.Partitions = int64(t.mu.partitions)
-	r.Notifications, r.Collector = t.notifications(), t.mu.collector
+	r.Notifications = t.notifications()
+	r.Collector, r.CollectorDetails = t.mu.collector.Code, t.mu.collector.Details
 	minute := t.mu.minute.sum(time.Now())
 	r.Rates, r.Busy = minute.rates, &report.Busy{Millis: milliseconds(minute.busy), Published: minute.publishedWhileBusy}
 	r.Latencies = report.Latencies{

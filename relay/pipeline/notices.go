@@ -140,7 +140,10 @@ type (
 	SpansCounted struct{ Exported, Dropped int }
 	// CollectorJudged carries the state of the trace collector: OK, or the problem that the latest
 	// exports of spans have met.
-	CollectorJudged struct{ Code problem.Code }
+	CollectorJudged struct {
+		Code    problem.Code
+		Details []string
+	}
 	// CredentialsChecked reports a change in whether the current credential files work. Cause is OK,
 	// or the reason why a relay that started with these files could not log in.
 	CredentialsChecked struct {

@@ -82,6 +82,8 @@ type Report struct {
 	Notifications problem.Code `json:"notifications,omitempty"`
 	// Collector is OK or a problem of the export of spans; empty: no span has been exported yet.
 	Collector problem.Code `json:"collector,omitempty"`
+	// CollectorDetails name the step at which the export fails.
+	CollectorDetails []string `json:"collectorDetails,omitempty"`
 	// Replay is for the pods of an OutboxReplay alone, whose reports have nothing but
 	// identity and state beside it.
 	Replay *Replay `json:"replay,omitempty"`

@@ -67,10 +67,14 @@ func fetchFromAWS(ctx context.Context, region string) (CloudCredentials, error) 
 	return CloudCredentials{aws: awsKeys{region, found.AccessKeyID, found.SecretAccessKey, found.SessionToken}, expires: found.Expires.UTC()}, nil
 }
 
+func newAWSClient() *http.Client {
+	return newClientForTokens(nil, httpSettings{url: "the AWS_ environment variables", tls: "SSL_CERT_FILE"})
+}
+
 // webIdentityProvider is IRSA.
 func webIdentityProvider(region string) (aws.CredentialsProvider, error) {
 	token, err := readPodToken("AWS_WEB_IDENTITY_TOKEN_FILE")
-	options := sts.Options{Region: cmp.Or(os.Getenv("AWS_REGION"), region), HTTPClient: newClientForTokens(nil), Retryer: aws.NopRetryer{}}
+	options := sts.Options{Region: cmp.Or(os.Getenv("AWS_REGION"), region), HTTPClient: newAWSClient(), Retryer: aws.NopRetryer{}}
 	if endpoint := cmp.Or(os.Getenv("AWS_ENDPOINT_URL_STS"), os.Getenv("AWS_ENDPOINT_URL")); endpoint != "" {
 		options.BaseEndpoint = &endpoint
 	}
@@ -93,7 +97,7 @@ func taskRoleProvider() (aws.CredentialsProvider, error) {
 		return nil, err
 	}
 	return endpointcreds.New(endpoint, func(o *endpointcreds.Options) {
-		o.HTTPClient, o.Retryer = newClientForTokens(nil), aws.NopRetryer{}
+		o.HTTPClient, o.Retryer = newAWSClient(), aws.NopRetryer{}
 	}), nil
 }
 
@@ -120,7 +124,7 @@ func agentProvider() (aws.CredentialsProvider, error) {
 		token, err = readPodToken("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")
 	}
 	return endpointcreds.New(endpoint, func(o *endpointcreds.Options) {
-		o.HTTPClient, o.Retryer, o.AuthorizationToken = newClientForTokens(nil), aws.NopRetryer{}, string(token)
+		o.HTTPClient, o.Retryer, o.AuthorizationToken = newAWSClient(), aws.NopRetryer{}, string(token)
 	}), err
 }
 

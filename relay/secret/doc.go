@@ -3,11 +3,14 @@
 // credentials, and never quote them.
 //
 //   - files.go reads credential files, and tls.go makes a TLS configuration from them.
+//     certificate_files.go says what a file is that does not work, and alerts.go why a server may
+//     have refused the relay's certificate.
 //   - rotation.go keeps the credentials that work, until changed ones have passed a test.
 //   - cache.go keeps a value that expires, and renews it early. It holds OAuth tokens (oauth.go)
 //     and the credentials of a cloud identity (identity.go), which come from the provider's own
 //     file (aws.go, azure.go, google.go). The last two share exchange.go.
-//   - http.go is the client for registry and collector.
+//   - http.go is the client for registry and collector. http_steps.go names the step at which a
+//     request has failed, also for tokens.
 //
 // # A new kind of login
 //

@@ -37,11 +37,11 @@ func newTokenExchange(tokenFile, caFile string) (tokenExchange, error) {
 			return tokenExchange{}, identityProblem(problem.CredentialsMissing, fmt.Errorf("read the provider's CA: %w", err))
 		}
 	}
-	tlsConfig, err := trusting(problem.DetailIdentity, ca)
+	tlsConfig, err := trusting(problem.DetailIdentity, pemFile{caFile, ca})
 	if err != nil {
 		return tokenExchange{}, err
 	}
-	return tokenExchange{token, newClientForTokens(tlsConfig)}, nil
+	return tokenExchange{token, newClientForTokens(tlsConfig, httpSettings{url: "the endpoints of identity", tls: "identity"})}, nil
 }
 
 // postForm asks an OAuth token endpoint. server names the endpoint in errors.

@@ -23,6 +23,8 @@ const (
 
 // HTTPConfig describes one service. TLS and Authentication may be nil.
 type HTTPConfig struct {
+	// Section is the service's part of the settings, which errors name.
+	Section        string
 	TLS            *settings.HTTPTLS
 	Authentication *settings.HTTPAuthentication
 	Headers        []settings.HTTPHeader
@@ -41,8 +43,9 @@ func NewHTTPClient(c HTTPConfig) *http.Client {
 
 // newClientForTokens returns a client for the rare requests that fetch a token or cloud
 // credentials.
-func newClientForTokens(tlsConfig *tls.Config) *http.Client {
-	return newClient(&http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true, MaxResponseHeaderBytes: maxHeaderBytes}, tokenTimeout)
+func newClientForTokens(tlsConfig *tls.Config, names httpSettings) *http.Client {
+	transport := &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true, MaxResponseHeaderBytes: maxHeaderBytes}
+	return newClient(stepTransport{transport, names}, tokenTimeout)
 }
 
 // newClient follows no redirect, and no transport of this package uses the proxy variables. So
@@ -64,10 +67,14 @@ func HTTPProblem(err error) *problem.Problem {
 	if known, ok := errors.AsType[*problem.Problem](err); ok {
 		return known
 	}
-	if IsTLSError(err) || errors.Is(err, http.ErrSchemeMismatch) {
-		return problem.WithCode(problem.TLSFailed, failed.Err)
+	found := problem.WithCode(problem.Unreachable, failed.Err)
+	if IsTLSError(err) {
+		found.Code = problem.TLSFailed
 	}
-	return problem.WithCode(problem.Unreachable, failed.Err)
+	if detail := DetailOf(err); detail != "" {
+		found.Details = []string{detail}
+	}
+	return found
 }
 
 // CheckHTTPCredentials returns the problem for which a client of NewHTTPClient does not use its
@@ -103,7 +110,7 @@ func (t *rotatingTransport) RoundTrip(request *http.Request) (*http.Response, er
 		_ = response.Body.Close() // The server may have followed the files that have failed before.
 	}
 	if err == nil {
-		next.login, err = newHTTPLogin(found)
+		next.login, err = newHTTPLogin(found, t.config.Section)
 	}
 	switch {
 	case err != nil && current.login == nil:
@@ -156,7 +163,7 @@ func isRefusal(response *http.Response) bool {
 
 func loginError(response *http.Response, err error) error {
 	if isRefusal(response) {
-		return problem.WithCode(problem.AuthenticationFailed, fmt.Errorf("the server answers %d", response.StatusCode))
+		return problem.WithCode(problem.AuthenticationFailed, fmt.Errorf("the server refuses the login: it answers %d", response.StatusCode))
 	}
 	return err
 }
@@ -190,7 +197,7 @@ func (c HTTPConfig) readFiles() (found httpFiles, _ error) {
 // httpLogin is one version of the files, with its connections.
 type httpLogin struct {
 	files     httpFiles
-	transport *http.Transport
+	transport stepTransport
 }
 
 var (
@@ -199,7 +206,7 @@ var (
 	errNoHTTPToken = errors.New(`the token file holds no bearer token: write the token alone, without "Bearer"`)
 )
 
-func newHTTPLogin(found httpFiles) (*httpLogin, error) {
+func newHTTPLogin(found httpFiles, section string) (*httpLogin, error) {
 	tlsConfig, err := found.tls.Config(settings.TLSVerifyFull)
 	if err != nil {
 		return nil, err
@@ -212,7 +219,8 @@ func newHTTPLogin(found httpFiles) (*httpLogin, error) {
 			return nil, problem.WithCode(problem.CredentialsInvalid, fmt.Errorf("the file of header %s is not one line of printable ASCII", h.name), problem.HeaderDetail(i))
 		}
 	}
-	return &httpLogin{found, &http.Transport{TLSClientConfig: tlsConfig, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxHeaderBytes}}, nil
+	transport := &http.Transport{TLSClientConfig: tlsConfig, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxHeaderBytes}
+	return &httpLogin{found, stepTransport{transport, httpSettings{url: section + ".url", tls: section + ".tls"}}}, nil
 }
 
 // send leaves the request usable for another try.

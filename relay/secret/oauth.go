@@ -26,6 +26,8 @@ const (
 	maxTokenLife     = 24 * time.Hour
 )
 
+const oauthSection = "kafka.authentication.oauth"
+
 var errShortLife = errors.New("the endpoint's tokens expire within a second")
 
 // OAuthFiles is the content of the files of an OAuth client.
@@ -54,11 +56,12 @@ type OAuth struct {
 
 // NewOAuth sends no request.
 func NewOAuth(c settings.OAuth, files OAuthFiles) (*OAuth, error) {
-	tlsConfig, err := trusting(problem.DetailTokenCA, files.ca)
+	tlsConfig, err := trusting(problem.DetailTokenCA, pemFile{c.CAFile, files.ca})
 	if err != nil {
 		return nil, err
 	}
-	o := &OAuth{config: c, clientSecret: files.clientSecret, client: newClientForTokens(tlsConfig)}
+	client := newClientForTokens(tlsConfig, httpSettings{url: oauthSection + ".tokenEndpoint", tls: oauthSection})
+	o := &OAuth{config: c, clientSecret: files.clientSecret, client: client}
 	o.cache = newCache(source[string]{
 		fetch: func(ctx context.Context) (string, time.Time, error) {
 			token, life, err := o.fetch(ctx)
@@ -110,7 +113,7 @@ func (o *OAuth) fetch(ctx context.Context) (string, time.Duration, error) {
 		return "", 0, transportProblem(err)
 	}
 	if status != http.StatusOK {
-		return "", 0, statusProblem(status, body)
+		return "", 0, withOAuthSetting(statusProblem(status, body))
 	}
 	return readToken(body)
 }
@@ -181,7 +184,7 @@ var tokenErrors = []string{
 }
 
 // statusProblem classifies an HTTP error response. 429 and 5xx are temporary.
-func statusProblem(status int, body []byte) error {
+func statusProblem(status int, body []byte) *problem.Problem {
 	text := fmt.Sprintf("get a token: the endpoint returned %d", status)
 	var response tokenResponse
 	if json.Unmarshal(body, &response) == nil && slices.Contains(tokenErrors, response.Error) {
@@ -197,19 +200,26 @@ func statusProblem(status int, body []byte) error {
 	return problem.WithCode(problem.AuthenticationFailed, errors.New(text), detail)
 }
 
+// withOAuthSetting adds to an endpoint's refusal the settings that it concerns.
+func withOAuthSetting(p *problem.Problem) error {
+	switch {
+	case slices.Contains(p.Details, problem.DetailClientSecret):
+		p.Err = fmt.Errorf("%w (it refuses the login: check clientID and the client secret in %s)", p.Err, oauthSection)
+	case p.Code == problem.AuthenticationFailed:
+		p.Err = fmt.Errorf("%w (check tokenEndpoint, scope and audience in %s)", p.Err, oauthSection)
+	}
+	return p
+}
+
 // transportProblem classifies the error of a request without a complete response.
 func transportProblem(err error) error {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err // Drops the URL, which may contain sensitive data.
 	}
-	switch {
-	case LacksSubjectAltName(err):
-		return endpointProblem(problem.TLSFailed, ErrNoSubjectAltName)
-	case IsTLSError(err):
+	if IsTLSError(err) {
 		return endpointProblem(problem.TLSFailed, err)
-	default:
-		return endpointProblem(problem.Unreachable, err)
 	}
+	return endpointProblem(problem.Unreachable, err)
 }
 
 func endpointProblem(code problem.Code, err error) error {

@@ -194,6 +194,9 @@ func TestTokenEndpointResponses(t *testing.T) {
 				return
 			}
 			requireTokenProblem(t, test.code, test.detail, err)
+			if test.detail == problem.DetailClientSecret {
+				require.ErrorContains(t, err, "the client secret in kafka.authentication.oauth")
+			}
 		})
 	}
 }
@@ -213,8 +216,12 @@ func TestUntrustedTokenEndpoint(t *testing.T) {
 	require.NoError(t, err)
 	_, err = tokens.Token(t.Context())
 	requireTokenProblem(t, problem.TLSFailed, problem.DetailTokenEndpoint, err)
+	require.Regexp(t, "the TLS handshake .*its CA in kafka.authentication.oauth", err.Error())
 	_, err = NewOAuth(settings.OAuth{TokenEndpoint: e.URL}, OAuthFiles{ca: "no certificate"})
-	requireTokenProblem(t, problem.CredentialsInvalid, problem.DetailTokenCA, err)
+	var invalid *problem.Problem
+	require.ErrorAs(t, err, &invalid)
+	require.Equal(t, problem.CredentialsInvalid, invalid.Code)
+	require.Equal(t, []string{problem.DetailTokenCA, problem.DetailNoCertificate}, invalid.Details)
 	require.Zero(t, e.Requests())
 }
 

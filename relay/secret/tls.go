@@ -6,21 +6,20 @@ import (
 	"crypto/x509"
 	"errors"
 	"net"
-	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // TLSFiles is the content of the files of one TLS configuration, in PEM. Each may be empty.
-type TLSFiles struct{ ca, certificate, key string }
+type TLSFiles struct{ ca, certificate, key pemFile }
 
 // ReadTLS reads the files that the settings name.
 func (r *Reader) ReadTLS(t settings.TLS) TLSFiles {
 	return TLSFiles{
-		ca:          r.read(problem.DetailCA, t.CAFile, strings.TrimSpace),
-		certificate: r.read(problem.DetailCertificate, t.CertificateFile, strings.TrimSpace),
-		key:         r.read(problem.DetailKey, t.PrivateKeyFile, strings.TrimSpace),
+		ca:          r.readPEM(problem.DetailCA, t.CAFile),
+		certificate: r.readPEM(problem.DetailCertificate, t.CertificateFile),
+		key:         r.readPEM(problem.DetailKey, t.PrivateKeyFile),
 	}
 }
 
@@ -32,10 +31,10 @@ func (f TLSFiles) Config(mode settings.TLSMode) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.certificate != "" {
-		pair, err := tls.X509KeyPair([]byte(f.certificate), []byte(f.key))
+	if f.certificate.content != "" {
+		pair, err := tls.X509KeyPair([]byte(f.certificate.content), []byte(f.key.content))
 		if err != nil {
-			return nil, problem.WithCode(problem.CredentialsInvalid, errKeyPair, problem.DetailCertificate, problem.DetailKey)
+			return nil, pairProblem(f.certificate, f.key, err)
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}
@@ -54,21 +53,16 @@ func (f TLSFiles) Config(mode settings.TLSMode) (*tls.Config, error) {
 	return config, nil
 }
 
-var (
-	errKeyPair       = errors.New("certificate and key cannot be read, or do not match")
-	errNoCertificate = errors.New("the CA file holds no PEM certificate")
-)
-
 // trusting returns a configuration that trusts the certificates in ca, or the system's if ca is
 // empty.
-func trusting(detail, ca string) (*tls.Config, error) {
+func trusting(detail string, ca pemFile) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	if ca == "" {
+	if ca.content == "" {
 		return config, nil
 	}
 	config.RootCAs = x509.NewCertPool()
-	if !config.RootCAs.AppendCertsFromPEM([]byte(ca)) {
-		return nil, problem.WithCode(problem.CredentialsInvalid, errNoCertificate, detail)
+	if !config.RootCAs.AppendCertsFromPEM([]byte(ca.content)) {
+		return nil, caProblem(detail, ca)
 	}
 	return config, nil
 }

@@ -54,7 +54,7 @@ type Config struct {
 	Counted func(exported, dropped int)
 	Failed  func(error)
 	// Judged gets OK after each export, and the collector's problem after one that shows it.
-	Judged func(problem.Code)
+	Judged func(code problem.Code, details []string)
 }
 
 // Exporter sends spans by OTLP over HTTP.
@@ -72,7 +72,8 @@ type Exporter struct {
 func New(c Config) *Exporter {
 	c.URL = strings.TrimSuffix(strings.TrimRight(c.URL, "/"), tracesPath) + tracesPath
 	client := secret.NewHTTPClient(secret.HTTPConfig{
-		TLS: c.TLS, Authentication: c.Authentication, Headers: c.Headers, Timeout: requestTimeout, ReloadFailed: c.Failed,
+		Section: "tracing.collector", TLS: c.TLS, Authentication: c.Authentication, Headers: c.Headers,
+		Timeout: requestTimeout, ReloadFailed: c.Failed,
 	})
 	return &Exporter{config: c, client: client, queue: make(chan span, queueSize)}
 }
@@ -83,7 +84,7 @@ func (e *Exporter) Run(ctx context.Context) {
 		e.gather(ctx)
 		if err := e.export(ctx); err == nil {
 			backoff, failures = minBackoff, 0
-			e.config.Judged(problem.OK)
+			e.config.Judged(problem.OK, nil)
 		} else if ctx.Err() == nil {
 			failures++
 			e.reportFailure(err, failures)
@@ -116,9 +117,13 @@ func (e *Exporter) reportFailure(err error, failuresInARow int) {
 	e.config.Failed(err)
 	switch {
 	case errors.Is(err, errLoginRefused):
-		e.config.Judged(problem.CollectorLoginRefused)
+		e.config.Judged(problem.CollectorLoginRefused, nil)
 	case failuresInARow >= failuresToReport:
-		e.config.Judged(problem.CollectorFailed)
+		var details []string
+		if cause, ok := errors.AsType[*problem.Problem](err); ok {
+			details = cause.Details
+		}
+		e.config.Judged(problem.CollectorFailed, details)
 	}
 }
 
@@ -150,12 +155,17 @@ func (e *Exporter) takeQueued() {
 // retriable are the statuses after which OTLP allows another try.
 var retriable = []int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
 
+const protocolAdvice = "tracing.collector.url must be the endpoint for OTLP over HTTP, usually on port 4318, not that for gRPC"
+
 // export keeps the pending spans if another try may succeed. Its error never quotes the response.
 func (e *Exporter) export(ctx context.Context) error {
 	status, body, err := e.post(ctx)
-	if found := secret.HTTPProblem(err); found != nil {
-		return fmt.Errorf("%w (tracing.collector.url is for OTLP over HTTP, usually on port 4318, not gRPC)", found)
-	} else if err != nil {
+	switch found := secret.HTTPProblem(err); {
+	case errors.Is(err, secret.ErrNotHTTP):
+		return fmt.Errorf("%w; %s", found, protocolAdvice)
+	case found != nil:
+		return found
+	case err != nil:
 		return err
 	}
 	accepted := 0
@@ -165,7 +175,9 @@ func (e *Exporter) export(ctx context.Context) error {
 		_ = proto.Unmarshal(body, &response) // Without a valid body, no span is named as rejected.
 		accepted = len(e.pending) - int(min(max(response.GetPartialSuccess().GetRejectedSpans(), 0), int64(len(e.pending))))
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		err = fmt.Errorf("%w: it answers %d", errLoginRefused, status)
+		err = fmt.Errorf("%w: it answers %d; check tracing.collector.authentication and headers", errLoginRefused, status)
+	case status == http.StatusNotFound, status == http.StatusMethodNotAllowed, status == http.StatusUnsupportedMediaType:
+		err = fmt.Errorf("the collector answers %d: %s", status, protocolAdvice)
 	default:
 		err = fmt.Errorf("the collector answers %d", status)
 	}

@@ -29,7 +29,7 @@ func run(t *testing.T, url string, events int) (c *counts, stop func()) {
 	e := New(Config{Collector: settings.Collector{URL: url}, Failed: func(error) {}, Counted: func(exported, dropped int) {
 		c.exported.Add(int64(exported))
 		c.dropped.Add(int64(dropped))
-	}, Judged: func(code problem.Code) { c.verdict.Store(code) }})
+	}, Judged: func(code problem.Code, _ []string) { c.verdict.Store(code) }})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() { defer close(ended); e.Run(ctx) }()

@@ -24,11 +24,13 @@ func TestRefusedTokenIsFoundWithoutEvents(t *testing.T) {
 	defer server.Close()
 	login := &settings.HTTPAuthentication{TokenFile: filepath.Join(t.TempDir(), "token")}
 	write := func(token string) { require.NoError(t, os.WriteFile(login.TokenFile, []byte(token), 0o600)) }
-	write("right")
+	write("wrong")
 	r, err := New(Config{
 		SchemaRegistry: settings.SchemaRegistry{URL: server.URL, Authentication: login}, Changed: func(*problem.Problem) {}, ReloadFailed: func(error) {},
 	})
 	require.NoError(t, err)
+	require.ErrorContains(t, r.Check(t.Context()), "refuses the login: check schemaRegistry.authentication")
+	write("right")
 	require.NoError(t, r.Check(t.Context()))
 
 	write("wrong")

@@ -20,8 +20,9 @@ import (
 const latest = -1
 
 var (
-	errNotASchema = errors.New("the response is not a schema")
-	errForbidden  = errors.New("the schema registry answers 403")
+	errNotASchema   = errors.New("the response is not a schema")
+	errForbidden    = errors.New("the schema registry answers 403: check the permissions of the login in schemaRegistry.authentication")
+	errLoginRefused = errors.New("the schema registry answers 401, and so refuses the login: check schemaRegistry.authentication")
 	// errNoReference names both causes, because Karapace answers "not found" to a login that may not
 	// read a subject.
 	errNoReference = errors.New("which is missing or hidden from this login")
@@ -188,7 +189,7 @@ func explainRequest(err error) *problem.Problem {
 	case status == http.StatusForbidden:
 		return problem.WithCode(problem.AuthenticationFailed, errForbidden)
 	case status == http.StatusUnauthorized:
-		return problem.WithCode(problem.AuthenticationFailed, fmt.Errorf("the schema registry answers %d", status))
+		return problem.WithCode(problem.AuthenticationFailed, errLoginRefused)
 	case status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || status >= http.StatusInternalServerError:
 		return problem.WithCode(problem.Unreachable, fmt.Errorf("the schema registry answers %d", status))
 	default:

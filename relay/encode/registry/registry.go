@@ -99,7 +99,8 @@ type entry struct {
 // New sends no request.
 func New(c Config) (*Registry, error) {
 	web := secret.NewHTTPClient(secret.HTTPConfig{
-		TLS: c.TLS, Authentication: c.Authentication, Headers: c.Headers, Timeout: requestTimeout, ReloadFailed: c.ReloadFailed,
+		Section: "schemaRegistry", TLS: c.TLS, Authentication: c.Authentication, Headers: c.Headers,
+		Timeout: requestTimeout, ReloadFailed: c.ReloadFailed,
 	})
 	client, err := sr.NewClient(sr.URLs(c.URL), sr.HTTPClient(web), sr.UserAgent("relayfleet"), sr.PreReq(acceptAllProperties))
 	if err != nil {
