@@ -101,7 +101,7 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"unreachable broker": {
 			brokerProblem(problem.Unreachable), v1alpha1.ConditionBrokerReachable,
 			"BrokerUnreachable",
-			"no connection to kafka:9092: check that the broker is running, and check spec.kafka.bootstrapServers, the advertised listeners and your network policies",
+			"no connection to kafka:9092: check that the brokers are running; the relays' logs name the step that failed",
 			conditions.ReasonRelaysRunning, status.CurrentStatus,
 		},
 		"missing topic": {

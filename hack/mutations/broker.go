@@ -127,6 +127,11 @@ var brokerMutations = []mutation{
 		test{"relay/audit", "TestStoppedPublishingIsReportedWithItsCause"},
 	},
 	{
+		"an outage that is blamed on settings which have worked",
+		overlay.Change{File: publish + "/wire/bootstrap.go", Old: `learnt.Address != ""`, New: `false`},
+		test{publish + "/wire", "TestFailureAfterASuccessIsAnOutage"},
+	},
+	{
 		"throttling that goes unnoticed",
 		overlay.Change{File: publish + "/cluster_state.go", Old: `t.total+added, end`, New: `t.total, end`},
 		test{publish, "TestThrottlingOfSeveralProducersCountsOnce"},

@@ -1,5 +1,7 @@
 package problem
 
+import "slices"
+
 // This file has the problems that make a dependency unusable. If equally many relays report two of
 // them, the operator shows the one that comes first. A problem that can also be a mere warning is
 // in warnings.go.
@@ -79,9 +81,9 @@ var (
 			tokenEndpointUntrusted,
 			{DetailNoSubjectAltName, "the broker's certificate has no subject alternative name: reissue it with one, or set spec.kafka.tls.mode to VerifyCA"},
 			identityUntrusted,
-		}, alertVariants("{brokers}", "spec.kafka")...),
-		Meaning: "The relays reject the broker's certificate, or the port does not offer TLS.",
-		Action:  "Set the CA in `kafka.tls.caFrom`, and check the port.",
+		}, slices.Concat(alertVariants("{brokers}", "spec.kafka"), brokerTLSSteps)...),
+		Meaning: "The TLS handshake with the broker fails, or `kafka.tls` does not fit the port.",
+		Action:  "Correct `kafka.tls`, the port or the certificate, as the message describes.",
 	}, registryMisconfigured("no TLS connection to {registry}: a certificate is not accepted, or the port does not offer TLS; check spec.schemaRegistry.tls",
 		httpTLSVariants("{registry}", "spec.schemaRegistry")...))
 
@@ -92,7 +94,7 @@ var (
 		Action:   "Correct the Secret, or what the message names on the server. The relays pick up the change without a restart. " + identityGuides,
 	}, Row{
 		Dependency: Broker, Recovery: Misconfigured, Reason: "BrokerAuthenticationFailed",
-		Variants: []Variant{identityRefused},
+		Variants: append([]Variant{identityRefused}, brokerLoginSteps...),
 		Meaning:  "The broker rejects the login.",
 		Action:   "Correct the Secret or `kafka.authentication`. " + identityGuides,
 	}, registryMisconfigured("{registry} refuses the login, or denies access to a subject: check spec.schemaRegistry.authentication and the user's permissions"))
@@ -106,10 +108,10 @@ var (
 			"Otherwise start from the [step that failed](../guides/connections.md#when-a-connection-fails), which the message names.",
 	}, Row{
 		Dependency: Broker, Recovery: Outage, Reason: "BrokerUnreachable",
-		Message:  "no connection to {brokers}: check that the broker is running, and check spec.kafka.bootstrapServers, the advertised listeners and your network policies",
-		Variants: []Variant{tokenEndpointUnreachable, identityUnreachable},
+		Message:  "no connection to {brokers}: check that the brokers are running; the relays' logs name the step that failed",
+		Variants: append([]Variant{tokenEndpointUnreachable, identityUnreachable}, brokerUnreachableSteps...),
 		Meaning:  "The relays cannot connect to the broker. Events wait in the table without using up their attempts.",
-		Action:   "Check that the broker is running. Then check `bootstrapServers`, the advertised listeners and your network policies.",
+		Action:   "Check that the broker is running. The relays' log names the [step that failed](../guides/brokers.md#when-a-connection-fails).",
 	}, Row{
 		Dependency: Registry, Recovery: Outage, Reason: "RegistryUnreachable",
 		Message: "{registry} does not answer: check that it is running, and check spec.schemaRegistry.url and your network policies; " +
@@ -345,12 +347,12 @@ var (
 	BrokerFailed = define("BrokerFailed", Row{
 		Dependency: Broker, Recovery: Outage,
 		Message: "{brokers} rejects requests: see the logs of the relays and of the broker",
-		Variants: []Variant{
+		Variants: append([]Variant{
 			{DetailClock, "{brokers} rejects records for {topic}: " + RefusedTimestamp},
 			{DetailTwoClusters, "brokers of two Kafka clusters answer behind {brokers}: " +
 				"correct spec.kafka.bootstrapServers, the addresses behind their names, or the advertised listeners; the logs name both clusters"},
-		},
-		Meaning: "The broker rejects requests for every topic in use, or the addresses lead to [two clusters](../guides/brokers.md#one-cluster).",
+		}, brokerMetadataSteps...),
+		Meaning: "The broker rejects requests for every topic in use, or the addresses lead to a controller or to [two clusters](../guides/brokers.md#one-cluster).",
 		Action:  "Look in the logs of the relays and the broker for too few in-sync replicas, a full disk or a missing leader.",
 	})
 )
