@@ -11,12 +11,12 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/kit/load"
-	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	testdatabase "github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
 func TestSmartShutdownIsReportedUntilTheServerIsBack(t *testing.T) {
 	t.Parallel()
-	f := newFleetOn(t, database.StartServer(t))
+	f := newFleetOn(t, testdatabase.StartServer(t))
 	r := f.start()
 	r.awaitRunning()
 	require.Eventually(t, func() bool { return len(f.sessions()) == 1 }, soon, often, "an idle relay keeps one pooled session")
