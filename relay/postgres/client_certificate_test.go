@@ -1,6 +1,7 @@
 package postgres_test
 
 import (
+	"encoding/base64"
 	"os"
 	"path/filepath"
 	"testing"
@@ -118,7 +119,35 @@ func TestClientCertificates(t *testing.T) {
 		config.TLS.CertificateFile, config.TLS.PrivateKeyFile = "", ""
 		requireCode(t, problem.AuthenticationFailed, database.Open(t, config).Pool().Ping(t.Context()))
 	})
+	t.Run("explained", func(t *testing.T) { refusedCertificateIsExplained(t, m) })
 	t.Run("rotated", func(t *testing.T) { clientCertificateIsRotated(t, m) })
+}
+
+func refusedCertificateIsExplained(t *testing.T, m mutualTLS) {
+	t.Helper()
+	stranger, err := authority.New("stranger")
+	require.NoError(t, err)
+	m.writeURI(t, certificateRole, "")
+	asURL := postgres.Config{Database: settings.Database{}.WithURL("postgres://" + certificateRole + "@" + m.server.Address() +
+		"/postgres?sslmode=require&sslcert=" + m.config.TLS.CertificateFile + "&sslkey=" + m.config.TLS.PrivateKeyFile)}
+	for detail, pair := range map[string]authority.Pair{
+		problem.DetailClientCertificateExpired: m.issue(t, m.ca, certificateRole, -time.Minute),
+		problem.DetailClientCertificateUnsent:  m.issue(t, stranger, certificateRole, 0),
+		problem.DetailClientCertificateUser:    m.issue(t, m.ca, passwordRole, 0),
+	} {
+		m.install(t, pair)
+		for _, config := range []postgres.Config{m.config, asURL} {
+			connect := func() *problem.Problem { return postgres.Classify(database.Open(t, config).Pool().Ping(t.Context())) }
+			p := connect()
+			for try := 0; p.Code == problem.Unreachable && try < 20; try++ { // The close can overtake the alert.
+				p = connect()
+			}
+			require.Equal(t, []string{detail}, p.Details, p)
+		}
+	}
+	write(t, m.config.TLS.PrivateKeyFile, []byte(base64.StdEncoding.EncodeToString(m.ca.PEM())))
+	_, err = postgres.Open(asURL)
+	require.ErrorContains(t, err, "is encoded in Base64")
 }
 
 // The certificate file changes before the key file.
@@ -136,7 +165,7 @@ func clientCertificateIsRotated(t *testing.T, m mutualTLS) {
 	write(t, m.config.TLS.CertificateFile, next.Certificate)
 	err := db.Refresh(t.Context())
 	requireCode(t, problem.CredentialsInvalid, err)
-	require.Equal(t, []string{problem.DetailCertificate, problem.DetailKey}, postgres.Classify(err).Details)
+	require.Equal(t, []string{problem.DetailCertificate, problem.DetailKey, problem.DetailOtherKey}, postgres.Classify(err).Details)
 	require.Equal(t, before, session())
 	db.Reconnect()
 	before = session() // A new connection still has the old pair.

@@ -150,6 +150,7 @@ func (c Config) connection(found credentials) (*pgx.ConnConfig, error) {
 	}
 	c.setSession(parsed)
 	c.limitMemory(parsed)
+	c.explainAlerts(parsed, found.tls)
 	requirePostgreSQL(&parsed.Config)
 	return parsed, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/secret"
 )
 
 // Classify returns the Problem for an error of this package or its subpackages, and nil for nil.
@@ -55,6 +56,9 @@ func isDiskFull(err error) bool {
 }
 
 func tlsProblem(err error) *problem.Problem {
+	if detail := secret.DetailOf(err); detail != "" {
+		return &problem.Problem{Code: problem.TLSFailed, Details: []string{detail}, Err: err}
+	}
 	if lacksSubjectAltName(err) {
 		return &problem.Problem{Code: problem.TLSFailed, Details: []string{problem.DetailNoSubjectAltName}, Err: noSubjectAltNameError{err}}
 	}

@@ -97,8 +97,10 @@ func loginStep(err error) string {
 		return ""
 	case mentions(err, "is not permitted to log in"):
 		return problem.DetailNoLogin
-	case mentions(err, "requires a valid client certificate", "certificate authentication failed"):
-		return problem.DetailCertificateWanted
+	case mentions(err, "requires a valid client certificate"):
+		return problem.DetailClientCertificateUnsent
+	case mentions(err, "certificate authentication failed"):
+		return problem.DetailClientCertificateUser
 	case mentions(err, ", no encryption", ", SSL off") && !mentions(err, ", SSL encryption", ", SSL on"):
 		return problem.DetailHBAWithoutTLS
 	case mentions(err, "pg_hba.conf"):

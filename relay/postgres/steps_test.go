@@ -113,7 +113,7 @@ func TestRefusedLoginNamesItsCause(t *testing.T) {
 		{"postgres", "disable", problem.AuthenticationFailed, problem.DetailHBAWithoutTLS, "turn on TLS"},
 		{"postgres", "allow", problem.AuthenticationFailed, "", "user and password come from"},
 		{"locked", "prefer", problem.AuthenticationFailed, problem.DetailNoLogin, "ALTER ROLE"},
-		{"certified", "prefer", problem.AuthenticationFailed, problem.DetailCertificateWanted, "sslcert"},
+		{"certified", "prefer", problem.AuthenticationFailed, problem.DetailClientCertificateUnsent, "sslcert"},
 		{"limited", "require", problem.DatabaseFailed, problem.DetailConnectionLimit, "max_connections"},
 	} {
 		t.Run(c.role+" "+c.mode, func(t *testing.T) {

@@ -45,6 +45,9 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	}
 	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), nil)
 	if cause := errors.Unwrap(err); cause != nil {
+		if _, fault := found.tls.Config(settings.TLSRequire); fault != nil { // The driver does not say what a file is.
+			cause = fmt.Errorf("%w; %w", cause, secretProblem(fault))
+		}
 		return nil, &problem.Problem{Code: problem.CredentialsInvalid, Err: fmt.Errorf("the TLS parameters of the connection URI cannot be used: %w", cause)}
 	}
 	if err != nil || !hasPlausibleNames(parsed) {

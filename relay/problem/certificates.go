@@ -96,15 +96,9 @@ func alertVariants(server, section string) []Variant {
 
 // certificateLoginVariants are for a database that demands a client certificate at the login.
 var certificateLoginVariants = []Variant{
-	{DetailClientCertificateUnsent, "the database requires a client certificate, and got none from the relays: " +
-		"set spec.database.tls.clientCertificateFrom; " + UnsentCertificateAdvice},
-	{DetailClientCertificateUser, "the database refuses the relays' client certificate in spec.database.tls.clientCertificateFrom " +
-		"for this user: " + CertificateUserAdvice},
+	{DetailClientCertificateUnsent, "the login is refused, because the database requires a client certificate and got none: " +
+		"provide one in spec.database.tls.clientCertificateFrom; if there is one, the server does not ask for its issuer: " +
+		"add any intermediate CAs to the certificate, or its CA to the server's ssl_ca_file"},
+	{DetailClientCertificateUser, "the login is refused, because the relays' client certificate is not issued to this user: " +
+		"provide one whose Common Name is the user's name in spec.database.tls.clientCertificateFrom, or map the name in pg_ident.conf"},
 }
-
-// These are the same in the relay's log and in the operator's condition.
-const (
-	UnsentCertificateAdvice = "if one is set, the server does not ask for its issuer: " +
-		"add any intermediate CAs to the certificate, or its CA to the server's ssl_ca_file"
-	CertificateUserAdvice = "its Common Name must be the user's name, or be mapped to it in pg_ident.conf"
-)

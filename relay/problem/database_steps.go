@@ -43,8 +43,6 @@ var databaseLoginSteps = []Variant{
 	{DetailHBAWithoutTLS, "the login is refused, because pg_hba.conf does not admit this user, database and address without TLS: " +
 		"turn on TLS in spec.database.tls.mode or the URI's sslmode, or add a line for them"},
 	{DetailNoLogin, "the login is refused, because the role may not log in: run ALTER ROLE ... LOGIN, or correct the user in {uri}"},
-	{DetailCertificateWanted, "the login is refused, because pg_hba.conf demands a client certificate that is issued to this user: " +
-		"provide one in spec.database.tls.clientCertificateFrom"},
 }
 
 var databaseServerSteps = []Variant{

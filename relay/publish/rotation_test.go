@@ -154,7 +154,7 @@ func certificateIsRotated(t *testing.T, s *secureCluster) {
 		return issue(t, a, authority.Request{CommonName: "relay"})
 	}
 	next, untrusted := pair(s.clients), pair(newAuthority(t))
-	both := []string{problem.DetailCertificate, problem.DetailKey}
+	both := []string{problem.DetailCertificate, problem.DetailKey, problem.DetailOtherKey}
 
 	rewrite(t, tlsConfig.CertificateFile, string(next.Certificate))
 	requireDetails(t, problem.CredentialsInvalid, both, p.Credentials().Refresh(t.Context()))

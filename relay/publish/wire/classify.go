@@ -209,7 +209,7 @@ func Classify(err error) Classification {
 		}
 		return Classification{Class: ClassMaybeAppended, Code: problem.BrokerFailed}
 	case secret.IsTLSError(err):
-		return Classification{Class: ClassConfig, Code: problem.TLSFailed}
+		return Classification{Class: ClassConfig, Code: problem.TLSFailed, Detail: secret.DetailOf(err)}
 	case errors.As(err, new(handshakeError)):
 		if errors.Is(err, errTLSRequired) || errors.Is(err, errFirstContact) {
 			return Classification{Class: ClassBroker, Code: problem.TLSFailed}

@@ -291,9 +291,10 @@ func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, addres
 	tlsConfig = tlsConfig.Clone()
 	tlsConfig.ServerName, _, _ = net.SplitHostPort(address) // Dialed already.
 	secure := tls.Client(conn, tlsConfig)
-	err := secure.HandshakeContext(ctx)
+	client := secret.ClientOf(tlsConfig, "kafka.tls")
+	err := client.Explain(secure.HandshakeContext(ctx))
 	if err == nil {
-		return secure, nil
+		return alertConn{secure, client}, nil
 	}
 	_ = conn.Close()
 	if secret.LacksSubjectAltName(err) {
