@@ -138,6 +138,7 @@ install_test_programs() {
 	install_service_tools
 	has curl || packages+=(curl)
 	has kcat || packages+=(kcat)
+	has openssl || packages+=(openssl)
 	has psql || packages+=(postgresql-client)
 	has pgbouncer || packages+=(pgbouncer)
 	has chromium || packages+=(chromium fonts-dejavu-core)
