@@ -246,16 +246,17 @@ func (s *relayScope) setSpansExported(status *v1alpha1.OutboxRelayStatus) {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionSpansExported)
 		return
 	}
-	isReported := func(code problem.Code) bool {
-		return slices.ContainsFunc(s.observation.Responses, func(a backlog.Response) bool { return a.Report.Collector == code })
+	firstWith := func(code problem.Code) int {
+		return slices.IndexFunc(s.observation.Responses, func(a backlog.Response) bool { return a.Report.Collector == code })
 	}
 	for _, row := range problem.Collector.Rows() {
-		if isReported(row.Code) {
-			s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionFalse, row.Reason, remedies.Message(row, &s.relay.Spec, nil))
+		if i := firstWith(row.Code); i >= 0 {
+			message := remedies.Message(row, &s.relay.Spec, s.observation.Responses[i].Report.CollectorDetails)
+			s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionFalse, row.Reason, message)
 			return
 		}
 	}
-	if isReported(problem.OK) {
+	if firstWith(problem.OK) >= 0 {
 		s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionTrue, conditions.ReasonExported, "the collector accepts spans")
 	} else {
 		s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has exported a span yet")
