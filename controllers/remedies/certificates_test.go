@@ -36,6 +36,7 @@ func TestStatusNamesTheRelaysOwnCertificate(t *testing.T) {
 	}
 	require.Contains(t, Message(problem.Database.Row(problem.AuthenticationFailed), spec, []string{problem.DetailClientCertificateUnsent}),
 		"requires a client certificate")
+	require.Contains(t, Message(problem.Broker.Row(problem.TLSFailed), spec, []string{problem.DetailHangUpAfterTLS}), "client certificate")
 	for _, code := range []problem.Code{problem.TLSFailed, problem.Unreachable} {
 		require.Contains(t, Message(problem.Broker.Row(code), spec, []string{problem.DetailTokenEndpoint}), "token endpoint")
 	}

@@ -73,6 +73,8 @@ const (
 	DetailClientCertificateRefused = "clientCertificateRefused"
 	// DetailTLSAlert: the server has sent an alert that does not concern a certificate.
 	DetailTLSAlert = "tlsAlert"
+	// DetailHangUpAfterTLS: a broker has closed the connection where its alert would have come.
+	DetailHangUpAfterTLS = "hangUpAfterTLS"
 	// These two mark an AuthenticationFailed, because PostgreSQL completes the handshake first.
 	DetailClientCertificateUnsent = "clientCertificateUnsent"
 	DetailClientCertificateUser   = "clientCertificateUser"
@@ -93,6 +95,9 @@ func alertVariants(server, section string) []Variant {
 			"check that it allows TLS 1.2 or later, and whether it requires a client certificate in " + field},
 	}
 }
+
+var hangUpAfterTLS = Variant{DetailHangUpAfterTLS, "{brokers} closes the connection right after the TLS handshake: " +
+	"it may require a client certificate, or refuse the relays' one; check spec.kafka.tls.clientCertificateFrom"}
 
 // certificateLoginVariants are for a database that demands a client certificate at the login.
 var certificateLoginVariants = []Variant{

@@ -71,14 +71,15 @@ var (
 			DetailNoSubjectAltName,
 			"the database's certificate has no subject alternative name: reissue it with one, or use spec.database.tls.mode VerifyCA and no stricter sslmode",
 		}, identityUntrusted}, databaseTLSSteps...), alertVariants("the database", "spec.database")...),
-		Meaning: "The relays reject the server's certificate, or the server does not offer TLS.",
-		Action: "Set the CA in `database.tls.caFrom`, or omit that field if the CA is public, as with [RDS Proxy](../guides/aws-iam.md#rds-proxy). " +
+		Meaning: "The relays reject the server's certificate, the server rejects theirs, or it does not offer TLS.",
+		Action: "If the message names the client certificate, correct `database.tls.clientCertificateFrom`. " +
+			"Otherwise set the CA in `database.tls.caFrom`, or omit that field if the CA is public, as with [RDS Proxy](../guides/aws-iam.md#rds-proxy). " +
 			"Check that the certificate covers the host in the URI. Cloud SQL's [shared CA](../guides/google-cloud.md#the-database) needs VerifyFull.",
 	}, Row{
 		Dependency: Broker, Recovery: Misconfigured, Reason: "BrokerTLSFailed",
-		Message: "no TLS connection to {brokers}: its certificate is not accepted, or the server does not offer TLS",
+		Message: "no TLS connection to {brokers}: the handshake fails, and the relays' logs say why; check spec.kafka.tls",
 		Variants: append([]Variant{
-			tokenEndpointUntrusted,
+			tokenEndpointUntrusted, hangUpAfterTLS,
 			{DetailNoSubjectAltName, "the broker's certificate has no subject alternative name: reissue it with one, or set spec.kafka.tls.mode to VerifyCA"},
 			identityUntrusted,
 		}, slices.Concat(alertVariants("{brokers}", "spec.kafka"), brokerTLSSteps)...),

@@ -64,7 +64,10 @@ var adviceOnAnswers = []advice{
 // adviceAtFirstContact applies only until the settings have worked. After that, the same errors are
 // an outage. The latest step comes first, because of several servers that one tells most.
 var adviceAtFirstContact = []advice{
-	{problem.TLSFailed, is(errClientCertificate), "", "the broker may have refused the client certificate: check kafka.tls"},
+	{
+		problem.TLSFailed, is(errClientCertificate), problem.DetailHangUpAfterTLS,
+		"the broker may require a client certificate, or have refused the relay's: check kafka.tls",
+	},
 	{problem.TLSFailed, is(errNoTLS), problem.DetailBrokerWithoutTLS, mayLackTLS},
 	{problem.Unreachable, is(errNoLogin), problem.DetailSASLMissing, notRestarting + "it wants a SASL login: set kafka.authentication"},
 	{problem.Unreachable, is(errLogin), problem.DetailSASLUnanswered, notRestarting + "check the credentials in kafka.authentication"},
