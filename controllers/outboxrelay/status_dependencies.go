@@ -168,8 +168,8 @@ func (s *relayScope) setSchemaRegistryReachable(status *v1alpha1.OutboxRelayStat
 	}
 	reason, message := conditions.ReasonReachable, "the relays can read "+remedies.RegistryName(&s.relay.Spec)
 	if resources.LacksPin(&s.relay.Spec) {
-		reason, message = conditions.ReasonVersionNotPinned, "encoded Avro is framed with the latest version of its subject, whichever version wrote it: "+
-			"pin the version that the application writes in spec.schemaRegistry.versions"
+		reason, message = conditions.ReasonVersionNotPinned, "Avro payloads are labelled with the subject's latest schema version, "+
+			"even if they were written with an older one: pin the version that the application writes in spec.schemaRegistry.versions"
 	}
 	s.setHealth(status, v1alpha1.ConditionSchemaRegistryReachable, registryHealth(s.observation), problem.Registry, reason, message)
 }
@@ -181,7 +181,7 @@ func (s *relayScope) setHealth(
 	case problem.OK:
 		s.set(status, condition, metav1.ConditionTrue, reason, message)
 	case problem.Unchecked:
-		s.set(status, condition, metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported a check yet")
+		s.set(status, condition, metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has checked this yet")
 	default:
 		row := d.Row(h.code)
 		s.set(status, condition, metav1.ConditionFalse, row.Reason, h.message(&s.relay.Spec, row))
