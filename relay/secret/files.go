@@ -58,10 +58,20 @@ func TrimLineBreak(text string) string { return strings.TrimRight(text, "\r\n") 
 
 func readText(path string) (string, error) {
 	data, err := os.ReadFile(path) //nolint:gosec // The operator, the platform or the user chooses the path.
+	if err != nil && isPEM(path) { // The error quotes the path, which may be a private key.
+		return "", errPEMAsPath
+	}
 	if err != nil {
 		return "", err
 	}
 	return WithoutByteOrderMark(string(data)), nil
+}
+
+var errPEMAsPath = errors.New("the setting holds PEM, but takes the path of a file: save the PEM in a file, and name that")
+
+// isPEM also knows PEM in Base64, as a Kubernetes Secret shows it.
+func isPEM(text string) bool {
+	return strings.Contains(text, "-----BEGIN") || strings.Contains(text, "LS0tLS1CRUdJT")
 }
 
 // WithoutByteOrderMark removes the mark that editors on Windows put in front of a text. It also

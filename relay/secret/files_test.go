@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"encoding/base64"
 	"encoding/binary"
 	"path/filepath"
 	"testing"
@@ -68,4 +69,17 @@ func TestOneProblemNamesAllMissingFiles(t *testing.T) {
 	require.ErrorAs(t, r.Err(), &missing)
 	require.Equal(t, problem.CredentialsMissing, missing.Code)
 	require.Equal(t, []string{problem.DetailCA, problem.DetailPassword}, missing.Details)
+}
+
+func TestKeyInPlaceOfItsPathIsNotQuoted(t *testing.T) {
+	ca, err := authority.New("test")
+	require.NoError(t, err)
+	own, err := ca.Issue(authority.Request{CommonName: "relay"})
+	require.NoError(t, err)
+	for _, key := range []string{string(own.Key), base64.StdEncoding.EncodeToString(own.Key)} {
+		var r Reader
+		r.ReadTLS(settings.TLS{PrivateKeyFile: key})
+		require.ErrorContains(t, r.Err(), "takes the path of a file")
+		require.NotContains(t, r.Err().Error(), key[30:60])
+	}
 }
