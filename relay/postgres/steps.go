@@ -30,6 +30,9 @@ func connectionProblem(err error) *problem.Problem {
 		const origin = "user and password come from the connection URI, the database settings or a cloud identity"
 		return &problem.Problem{Code: code, Err: fmt.Errorf("%w (the login is refused; %s)", err, origin)}
 	}
+	if code == problem.DatabaseMissing {
+		return &problem.Problem{Code: code, Err: fmt.Errorf("%w (%s)", err, settingNames.Replace(problem.Database.Row(code).Message))}
+	}
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/postgres"
@@ -121,6 +122,19 @@ func TestRefusedLoginNamesItsCause(t *testing.T) {
 			requireStep(t, err, c.code, c.detail, c.explanation)
 		})
 	}
+}
+
+func TestMissingDatabaseNamesItsSetting(t *testing.T) {
+	t.Parallel()
+	server := testnet.NewFakeServer(t)
+	server.Handle(func(conn net.Conn) {
+		backend := pgproto3.NewBackend(conn, conn)
+		_, _ = backend.ReceiveStartupMessage()
+		backend.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: "3D000", Message: `database "shop" does not exist`})
+		_ = backend.Flush()
+	})
+	_, err := connectByURL(t, settings.Database{}, "postgres://app:madeupword@"+server.Address()+"/shop?sslmode=disable")
+	requireStep(t, err, problem.DatabaseMissing, "", "named in the connection URI or the database settings")
 }
 
 // The first error is that of PostgreSQL 13.

@@ -24,7 +24,9 @@ func TestFleetTopicMissing(t *testing.T) {
 		outcomes, err := publishBatch(t, p, numbered(10))
 		requireProblem(t, problem.TopicMissing, err)
 		requireAll(t, event.Unsent, outcomes)
-		requireProblem(t, problem.TopicMissing, p.Probe(t.Context()))
+		err = p.Probe(t.Context())
+		requireProblem(t, problem.TopicMissing, err)
+		require.ErrorContains(t, err, "check the settings topic and topicFrom")
 	}
 }
 

@@ -55,10 +55,16 @@ var adviceOnAnswers = []advice{
 	{problem.TLSFailed, isExpired, problem.DetailBrokerExpired, "renew the broker's certificate or its CA, or correct the clock"},
 	{problem.BrokerFailed, is(errNoMetadata), problem.DetailControllerPort, "a KRaft controller's port does that: " + useBrokerPort},
 	{
+		problem.Unreachable, isUnknownAdvertisedName, problem.DetailAdvertised,
+		"DNS does not know that name: put one that relays can resolve into advertised.listeners, " +
+			"unless it is the name of a pod that is down",
+	},
+	{
 		problem.Unreachable, is(errAdvertised), problem.DetailAdvertised,
 		"check that this broker is running, and then that relays can use the address in its advertised.listeners",
 	},
 	{problem.Unreachable, is(errNotKafka), problem.DetailNotKafka, useBrokerPort},
+	{problem.TopicMissing, is(sarama.ErrUnknownTopicOrPartition), "", "create the topic, or check the settings topic and topicFrom"},
 }
 
 // adviceAtFirstContact applies only until the settings have worked. After that, the same errors are
@@ -110,6 +116,11 @@ func has[T error](err error) bool {
 
 func isPlaintextAnswer(err error) bool {
 	return errors.Is(err, errTLSHandshake) && has[tls.RecordHeaderError](err)
+}
+
+func isUnknownAdvertisedName(err error) bool {
+	lookup, ok := errors.AsType[*net.DNSError](err)
+	return ok && lookup.IsNotFound && errors.Is(err, errAdvertised)
 }
 
 func isExpired(err error) bool {

@@ -57,7 +57,7 @@ func configOf(server string, tlsConfig *settings.TLS, login *settings.Authentica
 		ClientID: "test", RequestTimeout: time.Minute, Cluster: new(Cluster), Log: slog.New(slog.DiscardHandler),
 		lookUp: func(_ context.Context, host string) ([]string, error) {
 			if host == "unknown" {
-				return nil, &net.DNSError{Err: "no such host", Name: host}
+				return nil, &net.DNSError{Err: "no such host", Name: host, IsNotFound: true}
 			}
 			return []string{"127.0.0.1"}, nil
 		},
@@ -135,6 +135,7 @@ func TestFailedStepIsNamed(t *testing.T) {
 		{configOf(withSASL, nil, login), problem.Unreachable, "saslUnanswered", "SASL login: .* kafka.authentication"},
 		{configOf(controller.ListenAddrs()[0], nil, nil), problem.BrokerFailed, "controllerPort", "no metadata; a KRaft controller"},
 		{configOf(seed, nil, nil), problem.Unreachable, "advertised", `broker 7 \(advertised as unknown:9092 by ` + seed},
+		{configOf(seed, nil, nil), problem.Unreachable, "advertised", "no such host; DNS does not know .* advertised.listeners"},
 		{configOf(advertising(t, answering(t, "HTTP/1.1 400")), nil, nil), problem.Unreachable, "advertised", "advertised.listeners"},
 	} {
 		t.Run(test.detail, func(t *testing.T) {
