@@ -43,7 +43,7 @@ func TestStatusReportsShortestSafeLease(t *testing.T) {
 	f.setReport(o, first, latencies(5*time.Second, time.Millisecond))
 	f.setReport(o, second, latencies(20*time.Millisecond, 3*time.Second))
 	c = f.waitFor(v1alpha1.ConditionLeaseSafe, metav1.ConditionFalse, conditions.ReasonLeaseTooShort)
-	require.Contains(t, c.Message, "copy status.lease.shortestSafeSeconds into spec.leaseDurationSeconds")
+	require.Contains(t, c.Message, "set spec.leaseDurationSeconds to at least status.lease.shortestSafeSeconds")
 	require.Equal(t, 1, f.countEvents(conditions.ReasonLeaseTooShort))
 	lease := f.get().Status.Lease
 	require.EqualValues(t, 5, *lease.ClaimP99Milliseconds)
