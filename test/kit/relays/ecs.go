@@ -16,7 +16,8 @@ const ecsAgentVariable = "github.com/relayfleet/relayfleet/relay/secret.ecsAgent
 // real agent's link-local address. So BuildWithECSAgent returns the binary only after it has read
 // the new value back.
 func BuildWithECSAgent(ctx context.Context, dir, agent string) (string, error) {
-	binary, err := Build(ctx, dir, WithoutManager, "-ldflags=-w -X "+ecsAgentVariable+"="+agent)
+	// Reading the value back needs the symbols, which Build would leave out.
+	binary, err := Build(ctx, dir, WithoutManager, "-ldflags=-s=false -w -X "+ecsAgentVariable+"="+agent)
 	if err != nil {
 		return "", err
 	}
