@@ -64,7 +64,7 @@ func (r *Relay) newWaker(config sqlstore.Config) *wakeup.Waker {
 // hasWork is false for a relay that claims by shard and owns no shard.
 func (r *Relay) hasWork() bool {
 	store, isByShard := r.store.(*shards.Store)
-	return !isByShard || !store.TookShardsAt().IsZero()
+	return !isByShard || store.HasShards()
 }
 
 // afterHandOver returns the context under which the relay claims. With claims by shard it outlives

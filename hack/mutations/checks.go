@@ -8,12 +8,12 @@ const schemaCheck = "relay/schema"
 var checkMutations = []mutation{
 	{
 		"a version without row security",
-		overlay.Change{File: sqlstore + "/sql/version.sql", Old: `WHEN row_security_active(t)`, New: `WHEN false`},
+		overlay.Change{File: sqlstore + "/sql/shared_version.sql", Old: `WHEN row_security_active(t)`, New: `WHEN false`},
 		test{shards, "TestConformance/hidden rows"},
 	},
 	{
 		"a version that misses a lost membership",
-		overlay.Change{File: sqlstore + "/sql/version.sql", Old: `pg_has_role(r, 'USAGE')`, New: `true`},
+		overlay.Change{File: sqlstore + "/sql/shared_version.sql", Old: `pg_has_role(r, 'USAGE')`, New: `true`},
 		test{store, "TestConformance/hidden rows"},
 	},
 	{

@@ -15,8 +15,18 @@ var peekMutations = []mutation{
 		test{shards, "TestPeekReplacesNoClaimOfARetry"},
 	},
 	{
+		"a gap in the listed numbers that counts as drained",
+		overlay.Change{File: shards + "/cursor/cursor.go", Old: `count != Distance(known, highest)`, New: `count == 0`},
+		test{shards, "TestRelayIsDrainedOnceItHasListedEveryNumber"},
+	},
+	{
+		"a claim by shard that does not compare the table's version",
+		overlay.Change{File: shards + "/batch.go", Old: `tx.stmts.Version()`, New: `""`},
+		test{shards, "TestClaimNoticesAChangedTable"},
+	},
+	{
 		"a peek that replaces every poll",
-		overlay.Change{File: pipeline + "/polling.go", Old: `!store.IsDrained()`, New: `false`},
+		overlay.Change{File: pipeline + "/polling.go", Old: `s.canPeek && s.isDrained`, New: `s.canPeek`},
 		test{pipeline, "TestCommitOfAnOpenWriterIsFoundByAClaim"},
 	},
 }
@@ -84,8 +94,8 @@ var spareMutations = []mutation{
 		test{shards + "/owner", "TestResignationsThatDoNotHelpBecomeRare"},
 	},
 	{
-		"a spare that trusts the trigger right after a takeover",
-		overlay.Change{File: pipeline + "/mode.go", Old: `tookShardsAt.Add(pollAfterTakeover)`, New: `tookShardsAt`},
+		"a relay that blames the trigger right after a takeover",
+		overlay.Change{File: pipeline + "/waiter.go", Old: ` && now.Sub(m.since) >= minMissingFor`},
 		test{pipeline, "TestRelayThatTakesShardsPollsAndBlamesNoTrigger"},
 	},
 }

@@ -43,7 +43,7 @@ var wakeUpMutations = []mutation{
 	},
 	{
 		"silent writers that are forgotten at once",
-		overlay.Change{File: "relay/pipeline/polling.go", Old: ` && now.After(w.silentWriters.pollUntil)`},
-		test{"relay/pipeline", "TestSilentWriterIsNotSlowerThanWithPolling"},
+		overlay.Change{File: "relay/pipeline/waiter.go", Old: ` && w.missing.count == 0`},
+		test{"relay/pipeline", "TestRelayThatTakesShardsPollsAndBlamesNoTrigger"},
 	},
 }

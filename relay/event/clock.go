@@ -98,6 +98,14 @@ func (d *Deadline) remaining() time.Duration {
 // the work does.
 const Tick = 125 * time.Millisecond
 
+const (
+	// IdleClaimEvery is how often a relay claims although it expects no rows. Such a claim checks the
+	// table and its ownership, and shows that the relay is able to work.
+	IdleClaimEvery = 12 * Tick
+	// WakeLockEvery is how often a relay tries to take the lock that makes the table's trigger notify.
+	WakeLockEvery = 8 * Tick
+)
+
 // tickOffset keeps different relays out of step.
 var tickOffset = rand.N(time.Second) //nolint:gosec // Jitter needs no secrecy.
 

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,66 +39,29 @@ type claimer struct {
 // run passes batches to the workers until ctx ends.
 func (c *claimer) run(ctx context.Context) {
 	defer close(c.claimed)
-	for last := noResult; ; {
-		why, err := c.wake(ctx, last)
+	for atOnce, foundRows := true, false; ; {
+		isAnnounced, err := c.wake(ctx, atOnce, foundRows)
 		if err != nil {
 			return
 		}
 		b, ok := c.claim(ctx, event.ClaimRequest{Bytes: c.batchBytes()})
-		c.waiter.claimed(b, why)
+		c.waiter.claimed(b, isAnnounced)
 		c.dispatch(ctx, b, false)
-		if b.PoisonWaiting {
-			if c.claimPoison(ctx) > 0 {
-				b.More = true // No notification announces the next suspected events.
-			}
-			c.waiter.pollUntil = c.nextPoisonClaim.Add(longestPoll)
-		}
-		last = resultOf(b, ok)
-	}
-}
-
-// claimResult is what a claim has found. It decides how long the claimer waits before the next
-// claim.
-type claimResult int
-
-const (
-	// noResult stands for a claim that has failed, and for the start of the relay.
-	noResult claimResult = iota
-	foundNothing
-	tookAllRows
-	leftRowsBehind
-)
-
-func resultOf(b event.Batch, ok bool) claimResult {
-	switch {
-	case !ok:
-		return noResult
-	case b.More:
-		return leftRowsBehind
-	case len(b.Events) > 0:
-		return tookAllRows
-	default:
-		return foundNothing
+		// No notification announces the next suspected poison events. After a failure, the circuit
+		// breaker decides when to try again.
+		tookPoison := b.PoisonWaiting && c.claimPoison(ctx) > 0
+		atOnce, foundRows = b.More || tookPoison || !ok, len(b.Events) > 0
 	}
 }
 
 // wake is step 1. It blocks until the table may have due rows (polling.go), the workers can use
 // another batch, and no circuit breaker is tripped (breaker.go). It fails only when ctx ends.
-func (c *claimer) wake(ctx context.Context, last claimResult) (why wakeUp, err error) {
-	switch last {
-	case foundNothing, tookAllRows:
-		why, err = c.waiter.wait(ctx, last == tookAllRows)
-		if err != nil {
-			return why, err
-		}
-	case leftRowsBehind:
-		c.waiter.foundBacklog()
-	case noResult: // After a failure, the circuit breaker decides when to try again.
+func (c *claimer) wake(ctx context.Context, atOnce, foundRows bool) (isAnnounced bool, err error) {
+	isAnnounced = atOnce || c.waiter.wait(ctx, foundRows)
+	if err := cmp.Or(context.Cause(ctx), c.mode.waitToClaim(ctx)); err != nil {
+		return false, err
 	}
-	if err := c.mode.waitToClaim(ctx); err != nil {
-		return why, err
-	}
-	return why, c.waitAllHealthy(ctx)
+	return isAnnounced, c.waitAllHealthy(ctx)
 }
 
 // claim is step 2. It takes as many rows as the batch size and the rate limit allow, and returns an

@@ -36,7 +36,7 @@ func newNotifiedRelay(workers int) *notifiedRelay {
 
 // commit inserts an event after a short pause, notifies the relay, and then sleeps for wait.
 func (r *notifiedRelay) commit(wait time.Duration) {
-	time.Sleep(2 * minShardWait)
+	time.Sleep(2 * shardBatchWait)
 	r.commits++
 	r.store.mu.Lock()
 	r.store.ready = append(r.store.ready, strconv.Itoa(r.commits))
@@ -135,7 +135,7 @@ func TestDeferredSettleFreesItsWorkerWhenNoOtherIsFree(t *testing.T) {
 		r.commit(10 * time.Millisecond) // The first batch is sent from 10 to 25 ms.
 		r.commit(10 * time.Millisecond) // The second is claimed from 18 to 28 ms, and sent until 43 ms.
 		r.notify()
-		time.Sleep(minShardWait + time.Millisecond)
+		time.Sleep(shardBatchWait + time.Millisecond)
 		synctest.Wait()
 		r.store.mu.Lock()
 		defer r.store.mu.Unlock()

@@ -66,8 +66,8 @@ type ShardStore interface {
 	// IsDrained reports whether claims are certain to find nothing until the table's sequence moves.
 	// It sends no statement.
 	IsDrained() bool
-	// TookShardsAt is when the relay last got more shards. It is zero while the relay has none.
-	TookShardsAt() time.Time
+	// HasShards is false for a spare.
+	HasShards() bool
 	// Changed signals that a claim may find events that the last one could not take.
 	Changed() <-chan struct{}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // claimMode has most of what differs between claims by shard (below) and claims in rows
-// (mode_rows.go). The code in polling.go and rate_limit.go asks for a ShardStore itself.
+// (mode_rows.go). The code in waiter.go and rate_limit.go asks for a ShardStore itself.
 type claimMode interface {
 	// runWorker sends and settles claimed batches until there are no more.
 	runWorker(workCtx context.Context, w *worker)
@@ -31,14 +31,13 @@ type claimMode interface {
 
 // polling holds what the claimer must know about the claim mode to decide how long it waits.
 type polling struct {
-	shortest time.Duration
+	// batchWait is how long commits gather after a claim that has taken all rows.
+	batchWait time.Duration
 	// changed ends a wait: rows may have become claimable without an insert.
 	changed <-chan struct{}
-	// unannouncedUntil is the time until which rows may become claimable without a signal on changed
-	// or a notification. The claimer must keep polling until then.
-	unannouncedUntil time.Time
-	// hasNothingToClaim is set for a relay without shards, which only waits for changed.
-	hasNothingToClaim bool
+	// pollUntil is the time until which rows may become claimable without any signal.
+	pollUntil          time.Time
+	isSpare, isDrained bool
 }
 
 func newClaimMode(p *Pipeline) claimMode {
@@ -86,21 +85,11 @@ func (m shardMode) maxBatches() int { return len(m.config.Publishers) }
 // repeatedly, just as a batch with a poison event does.
 func (shardMode) outageLooksLikePoison() bool { return true }
 
-// minShardWait is the shortest wait between two claims of the claimer, unless the first has left
-// rows behind. Waiting pays for two reasons. A claim costs the database about as much for ten
-// commits as for one. And the previous batch is usually published by then, so its settle can share
-// the round trip of the claim. A commit that arrives after a longer idle time is claimed at once.
-const minShardWait = 4 * time.Millisecond
-
-// pollAfterTakeover is how long a relay keeps polling after it has got more shards. Their previous
-// owner may have held the wake lock, and while nobody holds that lock, commits send no
-// notification. This time is longer than a relay needs to notice that the lock is free.
-const pollAfterTakeover = 1500 * time.Millisecond
+// shardBatchWait trades latency under load for the database's CPU. A batch costs the database about
+// as much for ten commits as for one. And the previous batch is usually published after this time,
+// so its settle can share the round trip of the claim.
+const shardBatchWait = 7 * time.Millisecond
 
 func (m shardMode) polling() polling {
-	tookShardsAt := m.store.TookShardsAt()
-	return polling{
-		shortest: minShardWait, changed: m.store.Changed(),
-		unannouncedUntil: tookShardsAt.Add(pollAfterTakeover), hasNothingToClaim: tookShardsAt.IsZero(),
-	}
+	return polling{batchWait: shardBatchWait, changed: m.store.Changed(), isSpare: !m.store.HasShards(), isDrained: m.store.IsDrained()}
 }

@@ -120,14 +120,10 @@ func (m *rowMode) maxBatches() int { return len(m.config.Publishers) + 1 }
 
 func (*rowMode) outageLooksLikePoison() bool { return false }
 
-// minIdleWait is the shortest wait between two claims. It is about ten times as long as the
-// database works on an empty claim.
-const minIdleWait = 3 * time.Millisecond
-
 func (m *rowMode) polling() polling {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return polling{shortest: minIdleWait, changed: m.changed, unannouncedUntil: m.retriesUntil}
+	return polling{batchWait: shortestPoll, changed: m.changed, pollUntil: m.retriesUntil}
 }
 
 // unsettled remembers the events of a RowStore that are published, but whose settle has failed

@@ -102,7 +102,7 @@ func (*fakeShardStore) HasDrawnSince(context.Context, int64) (bool, error) { ret
 
 func (*fakeShardStore) IsDrained() bool { return false }
 
-func (*fakeShardStore) TookShardsAt() time.Time { return time.Now().Add(-time.Hour) }
+func (*fakeShardStore) HasShards() bool { return true }
 
 func (s *fakeShardStore) Changed() <-chan struct{} { return s.changed }
 
@@ -254,7 +254,7 @@ func TestShardChangeWakesTheClaimer(t *testing.T) {
 		for range 3 {
 			_, _, _, before := store.snapshot()
 			store.changed <- struct{}{}
-			time.Sleep(2 * minShardWait)
+			time.Sleep(2 * shardBatchWait)
 			_, _, _, after := store.snapshot()
 			require.Greater(t, after, before)
 		}

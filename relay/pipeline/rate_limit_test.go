@@ -69,8 +69,8 @@ func TestSpareLeavesTheTokensToTheOwner(t *testing.T) {
 			s.insert()(true)
 		}
 		time.Sleep(5 * time.Second)
-		s.setTookShardsAt(time.Time{})
-		time.Sleep(2 * notifiedPoll)
+		s.setHasShards(false)
+		time.Sleep(2 * event.IdleClaimEvery)
 		takes := bucket.takes.Load()
 		require.Positive(t, takes)
 		s.take()

@@ -9,11 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A writer with a lock_timeout does not notify. Ten seconds are also how long a relay polls after
-// it has met such a writer once, so the gaps lie on both sides of that.
-func TestSilentWriterThatCommitsEveryTenSecondsWaitsNoLongerThanAPoll(t *testing.T) {
-	const commits, learning = 30, 2
-	for _, gap := range []time.Duration{9970 * time.Millisecond, 10 * time.Second, 10030 * time.Millisecond, 11 * time.Second} {
+// silentWait is the longest wait of an event whose commit sends no notification.
+const silentWait = 250*time.Millisecond + commitWait
+
+// A writer with a lock_timeout does not notify. Once the relay has met it, it stops relying on
+// notifications, however rarely that writer commits.
+func TestSilentWriterAloneWaitsNoLongerThanAPoll(t *testing.T) {
+	const commits, learning = 30, 1
+	for _, gap := range []time.Duration{970 * time.Millisecond, 10 * time.Second, 10030 * time.Millisecond, 61 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			s, stop := startWithSequence(t, listening(make(chan struct{}), new(bool)))
 			defer stop()
@@ -23,8 +26,8 @@ func TestSilentWriterThatCommitsEveryTenSecondsWaitsNoLongerThanAPoll(t *testing
 			}
 			waits, _, _ := s.take()
 			require.Len(t, waits, commits)
-			require.LessOrEqual(t, slices.Max(waits), notifiedPoll, gap)
-			require.LessOrEqual(t, slices.Max(waits[learning:]), longestPoll, gap)
+			require.LessOrEqual(t, slices.Max(waits), silentWait, gap)
+			require.LessOrEqual(t, slices.Max(waits[learning:]), longestPoll+commitWait, gap)
 		})
 	}
 }

@@ -132,7 +132,7 @@ func (f *fixture) recordTraffic() (take func() traffic) {
 		unnamedTaken int
 	)
 	proxy := testnet.NewStatementProxy(f.t, f.Server.Address(), func(tx testnet.Transaction) error {
-		if tx.Stage == testnet.BeforeStatements && !slices.Equal(tx.Statements, []string{"sequence_position"}) {
+		if tx.Stage == testnet.BeforeStatements && !slices.Equal(tx.Statements, []string{"peek"}) {
 			mu.Lock()
 			defer mu.Unlock()
 			transactions = append(transactions, tx.Statements)

@@ -27,7 +27,7 @@ func (f *fleet) startCountingLooks() *looks {
 		case tx.Stage != testnet.BeforeAnswer:
 		case slices.Contains(tx.Statements, "claim_state"):
 			l.claims.Add(1)
-		case slices.Equal(tx.Statements, []string{"sequence_position"}):
+		case slices.Equal(tx.Statements, []string{"peek"}):
 			l.peeks.Add(1)
 		}
 		return nil

@@ -61,7 +61,7 @@ func requireChangesOfRole(t *testing.T, cases []faultCase) {
 		isIt := func(c faultCase) bool { return c.phase == phase && c.name == name }
 		require.True(t, slices.ContainsFunc(cases, isIt), "the scenario has no %s/%s", phase, name)
 	}
-	requireCase(anyPhase, "sequence_position")
+	requireCase(anyPhase, "peek")
 	requireCase(anyPhase, "guard,ownership_guard,version") // This is the renewal of a lease.
 	for phase, names := range changesOfRole {
 		for _, name := range names {

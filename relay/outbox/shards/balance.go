@@ -28,13 +28,8 @@ func (s *Store) IsSpare() bool {
 	return session != nil && session.owner.Role() == owner.Spare && len(s.Owned()) == 0
 }
 
-// TookShardsAt is when the relay last got more shards. It is zero while the relay has none.
-func (s *Store) TookShardsAt() time.Time {
-	if session := s.liveSession(); session != nil {
-		return session.owner.TookShardsAt()
-	}
-	return time.Time{}
-}
+// HasShards says whether the relay holds any shard.
+func (s *Store) HasShards() bool { return len(s.Owned()) > 0 }
 
 // KeepShards must be called while claims wait for the rate limit, because a relay that calls
 // neither Claim nor KeepShards gives up its shards.

@@ -69,17 +69,15 @@ func (c *connection) claimPlanned(ctx context.Context, plan plan) (event.Batch, 
 		claim.free(claim.scans)
 		return event.Batch{}, err
 	}
-	tx := c.begin()
-	tx.queueClaim(claim)
-	if err := tx.commit(ctx); err != nil {
+	if err := c.begin().commitClaim(ctx, claim); err != nil {
 		return event.Batch{}, c.abandon(ctx, claim, err)
 	}
 	return c.buildBatch(ctx, claim)
 }
 
-// queueClaim adds the statements that list the rows of a claim, and then read the state of the
-// table.
-func (tx *transaction) queueClaim(c *claim) {
+// commitClaim adds the statements that list the rows of a claim and then read the state of the
+// table, and commits.
+func (tx *transaction) commitClaim(ctx context.Context, c *claim) error {
 	c.stmts = tx.stmts
 	tx.store.QueueOwnershipCheck(&tx.batch)
 	name, args := "claim", c.listArgs()
@@ -95,7 +93,9 @@ func (tx *transaction) queueClaim(c *claim) {
 	tx.queue(name, args).Query(func(result pgx.Rows) error {
 		return c.collect(result, &tx.store.config.Mapping, tx.store.ColumnTypes())
 	})
-	state := pgx.NamedArgs{"long_writers": c.view.LongWriters(), "has_dead_rows": tx.store.deadDelayedRows.exist()}
+	state := pgx.NamedArgs{
+		"long_writers": c.view.LongWriters(), "has_dead_rows": tx.store.deadDelayedRows.exist(), "expected": tx.stmts.Version(),
+	}
 	tx.queue("claim_state", state).Query(func(result pgx.Rows) (err error) {
 		c.table, err = pgx.CollectOneRow(result, pgx.RowToStructByName[tableState])
 		c.tableReadAt = time.Now()
@@ -103,9 +103,10 @@ func (tx *transaction) queueClaim(c *claim) {
 		if c.table.ReadOnly {
 			return pgconn.ErrReadOnlyConnection
 		}
-		return err
+		return sqlstore.VersionError(err)
 	})
 	tx.queueWriters(c.view, &c.writers)
+	return tx.store.CommitChecked(ctx, tx.conn, &tx.batch, tx.stmts)
 }
 
 func (c *claim) listArgs() pgx.NamedArgs {
@@ -210,6 +211,9 @@ func (c *connection) checkPositions(ctx context.Context, claim *claim) error {
 			return err
 		}
 		claim.sawLastDrawn = highest == *position
+		if !claim.isRetry && len(claim.rows) < claim.limit && highest <= *position {
+			c.cursor.NoteListed(claim.view, claim.shards(), claim.numbers)
+		}
 		highest = *position
 	}
 	c.retries.hasDelayed.Store(claim.table.HasDelayed)
@@ -323,8 +327,7 @@ func (c *connection) settleByCTID(ctx context.Context, claim *claim, some []*row
 	markClosed := tx.queueClose(claim)
 	tx.queueExec("settle_sent", ctidArgs(some), &changed)
 	if next != nil {
-		tx.queueClaim(next)
-		err = tx.commit(ctx)
+		err = tx.commitClaim(ctx, next)
 	} else {
 		err = c.store.CommitIfSameFile(ctx, c.conn, &tx.batch, c.stmts)
 	}

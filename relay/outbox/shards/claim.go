@@ -63,6 +63,8 @@ type tableState struct {
 	HasDelayed, HasHalted bool
 	SequencePosition      *int64
 	OpenWriters           []uint32
+	// Assertion is always 0, because the statement fails on another version of the table.
+	Assertion int32
 }
 
 // row identifies a claimed row.
@@ -215,6 +217,14 @@ func (c *claim) keepForNextScan(r *row) {
 	if scan := c.scanOf(r.keyHash); scan != nil {
 		// A journal repeat also has rows of unreserved shards.
 		scan.resumeAt = min(scan.resumeAt, r.number)
+	}
+}
+
+func (c *claim) numbers(yield func(int64) bool) {
+	for i := range c.rows {
+		if !yield(c.rows[i].number) {
+			return
+		}
 	}
 }
 

@@ -16,20 +16,11 @@ func ClaimsUntilWritersAreRead(lastRead time.Duration, rows uint64) (claims uint
 	return claims
 }
 
-// IdleClaimEvery is the longest time between two whole claims.
-const IdleClaimEvery = idleClaimEvery
-
 // Elapse brings the periodic work of claims nearer, as if the relay had waited.
 func (s *Store) Elapse(d time.Duration) {
 	session := s.session.Load()
 	if end := session.nextComparison.end.Load(); end != nil {
 		session.nextComparison.reset(time.Until(*end) - d)
-	}
-	session.planner.mu.Lock()
-	defer session.planner.mu.Unlock()
-	for i := range session.planner.shards {
-		queued := &session.planner.shards[i].queued
-		queued.claimedAt = queued.claimedAt.Add(-d)
 	}
 }
 

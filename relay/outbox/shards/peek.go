@@ -12,21 +12,19 @@ import (
 // relay can peek at the sequence instead of claiming.
 
 // HasDrawnSince says whether the sequence has moved from lastDrawn, the position that a claim has
-// seen. That takes one statement, where a claim takes five and an index lookup per shard. It
+// seen. That takes one statement, where a claim takes four and an index lookup per shard. It
 // reports true if it cannot tell.
 func (s *Store) HasDrawnSince(ctx context.Context, lastDrawn int64) (hasDrawn bool, err error) {
-	session := s.liveSession()
-	if session == nil {
+	if s.liveSession() == nil {
 		return true, nil
 	}
-	session.owner.WantShards()
 	err = s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
 		if !stmts.Layout.Sequence.HasPosition() {
 			hasDrawn = true
 			return nil
 		}
 		var position int64
-		err := conn.QueryRow(ctx, stmts.Get("sequence_position").SQL).Scan(&position)
+		err := conn.QueryRow(ctx, stmts.Get("peek").SQL).Scan(&position)
 		hasDrawn = position != lastDrawn
 		return err
 	})

@@ -6,7 +6,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -75,8 +74,25 @@ func TestPeekReplacesNoClaimOfARetry(t *testing.T) {
 	q.Exec("UPDATE outbox SET next_attempt_at = now()")
 	require.NoError(t, r.store.FollowTable(t.Context()))
 	require.Equal(t, []string{"a1"}, r.Publish(r.poll(t, lastDrawn)))
+}
 
+// Nothing raises the watermark here, so only the numbers of the rows can show that none is missing.
+func TestRelayIsDrainedOnceItHasListedEveryNumber(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
 	r.awaitDrained(t)
-	r.store.Elapse(shards.IdleClaimEvery)
-	require.False(t, r.store.IsDrained())
+	q.Insert("a1 b1")
+	require.Len(t, r.Publish(r.Claim()), 2)
+	require.True(t, r.store.IsDrained())
+
+	late := q.Connect(t, database.Owner)
+	database.Exec(t, late, "BEGIN; INSERT INTO outbox (key, payload) VALUES ('c', 'c1')")
+	for _, payload := range []string{"a2", "a3"} {
+		q.Insert(payload)
+		require.Equal(t, []string{payload}, r.Publish(r.Claim()))
+		require.False(t, r.store.IsDrained(), "a lower number is still open")
+	}
+	database.Exec(t, late, "COMMIT")
+	require.Equal(t, []string{"c1"}, r.Publish(r.Claim()))
+	r.awaitDrained(t)
 }

@@ -392,18 +392,13 @@ func (p *planner) shardsWithRowsLeft() (count int) {
 	return count
 }
 
-// idleClaimEvery is how often an idle relay runs a whole claim, which also checks the table and its
-// ownership.
-const idleClaimEvery = 2 * time.Second
-
 // isDrained says whether no shard needs a claim until the sequence moves.
 func (p *planner) isDrained() (isDrained bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	view := p.cursor.View()
 	for id, shard := range p.owner.Shards() {
-		isClaimDue := time.Since(p.shards[id].queued.claimedAt) >= idleClaimEvery
-		if shard.Owned && (isClaimDue || !view.IsDrained(int64(id))) {
+		if shard.Owned && !view.IsDrained(int64(id)) {
 			return false
 		}
 		isDrained = isDrained || shard.Usable

@@ -125,6 +125,7 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("backlog_blockers", c.Order.ByKey && c.Order.Halt, "due", "halted", "failed", "delayed"),
 		use("backlog_estimate", true), use("backlog_recount", true, "shards", "due", "delayed"),
 		use("audit_heads", true, "shards", "due"), use("audit_access", true),
+		use("peek", hasPosition),
 		use("sequence_source", c.Order.ByKey), use("sequence_position", hasPosition), use("sequence_behind", hasPosition, "shards", "delayed", "halted"),
 		use("retention_start", purges, "sent"), use("retention", purges, "sent", key), use("foreign_keys", purges),
 	}, sqlstore.ReplayUsages(true)...), c.Indexes(l))

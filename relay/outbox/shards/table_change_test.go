@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
@@ -81,12 +80,23 @@ func TestTableChangesWhileTheRelayIsIdle(t *testing.T) {
 		outboxtest.InsertNumbered(t, q.Database, 1, 2)
 		b := r.poll(t, lastDrawn)
 		if len(b.Events) == 0 { // After a swap the relay watches the old table's sequence until its next whole claim.
-			r.store.Elapse(shards.IdleClaimEvery)
-			b = r.poll(t, lastDrawn)
+			b = r.Claim()
 		}
 		require.Equal(t, 2, outboxtest.SettleNumbered(t.Context(), t, r.store, b))
 		q.requireSettledOnce()
 	})
+}
+
+func TestClaimNoticesAChangedTable(t *testing.T) {
+	for _, change := range []string{"TRUNCATE outbox", "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY", "ALTER TABLE outbox ADD note text"} {
+		q, checkErr := newQueue(t), errors.New("the table is checked again")
+		q.StoreConfig.Check = func(context.Context) error { return checkErr }
+		r := q.idleRelay()
+		r.awaitDrained(t)
+		q.Exec(change)
+		_, err := r.store.Claim(t.Context(), r.Request)
+		require.ErrorIs(t, err, checkErr, change)
+	}
 }
 
 func TestChangedTableIsCheckedBeforeTheNextClaim(t *testing.T) {

@@ -22,8 +22,8 @@ import (
 //
 // Skipping never hides a row. The condition excludes only the ranges of those partitions, so it
 // keeps the default partition and any new one. A transaction that searches for rows ends with
-// partitions_empty.sql, which fails if one of them has a page. Every transaction ends with
-// version.sql, which fails if a partition was attached or detached.
+// partitions_empty.sql, which fails if one of them has a page. Just before that, every transaction
+// checks the version, which differs if a partition was attached or detached.
 type Partitions struct {
 	// Skipped has the OIDs of the partitions that statements skip, and read has those of all others.
 	Skipped, read []uint32

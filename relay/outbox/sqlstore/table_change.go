@@ -43,13 +43,26 @@ func (s *Statements) TableOID() string {
 // CommitIfSameTable runs a transaction that commits only if the table is still the one that stmts
 // were made for.
 func (s *Table) CommitIfSameTable(ctx context.Context, conn *pgxpool.Conn, transaction *pgx.Batch, stmts *Statements) error {
+	v := stmts.version
+	transaction.Queue(v.sql, v.value).QueryRow(func(row pgx.Row) error { return VersionError(row.Scan(nil, nil)) })
+	return s.CommitChecked(ctx, conn, transaction, stmts)
+}
+
+// CommitChecked is CommitIfSameTable for a transaction that has compared the version itself, after
+// its other statements on the table, with the template "checkedVersion".
+func (s *Table) CommitChecked(ctx context.Context, conn *pgxpool.Conn, transaction *pgx.Batch, stmts *Statements) error {
 	if stmts.forOwnRows != nil {
 		transaction.Queue(stmts.Get("partitions_empty").SQL).QueryRow(func(row pgx.Row) error { return assertion(row.Scan(nil), errPartitionFilled) })
 	}
-	v := stmts.version
-	transaction.Queue(v.sql, v.value).QueryRow(func(row pgx.Row) error { return assertion(row.Scan(nil, nil), errTableChanged) })
 	return s.db.Flush(ctx, conn, transaction)
 }
+
+// Version is the value that the template "checkedVersion" expects.
+func (s *Statements) Version() string { return s.version.value }
+
+// VersionError translates the error of a statement with the template "checkedVersion", so that
+// WithConnection recognises a changed table.
+func VersionError(err error) error { return assertion(err, errTableChanged) }
 
 // CommitIfSameFile is CommitIfSameTable for a transaction that relies only on the addresses of rows
 // in an unpartitioned table.

@@ -17,7 +17,7 @@
 //     either visible to the claim after that signal, or is notified.
 //  2. No guarantee rests on a notification. The pipeline also polls slowly, which covers a lock
 //     holder that has died, and inserts that cause no notification. When such a poll finds rows,
-//     the pipeline polls at its normal rate for a while.
+//     the pipeline polls at its normal rate until the next notification.
 //  3. The holder releases the lock when notifications could slow writers (load.go), and tells the
 //     other relays to pause too.
 //  4. A dead or frozen holder loses the lock within the shortest lease. The server ends a silent

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 )
@@ -19,7 +20,7 @@ import (
 const (
 	// lockEvery is how often a relay without the wake lock tries to take it. It also bounds one wait
 	// for notifications, after which the Waker gives the borrowed session back.
-	lockEvery = time.Second
+	lockEvery = event.WakeLockEvery
 	// sessionEvery is how often a relay without a session asks for one.
 	sessionEvery = 100 * time.Millisecond
 	// exchangeTimeout lets the server's statement timeout fire first.

@@ -1,6 +1,7 @@
 package cursor
 
 import (
+	"iter"
 	"maps"
 	"math"
 	"sync"
@@ -37,6 +38,9 @@ type shard struct {
 	// position is the number at which the next scan starts.
 	position int64
 	rewinds  int
+	// listedTo is a number up to which claims have listed every row that can ever be committed; see
+	// NoteListed. It only spares polls, and no scan starts there.
+	listedTo int64
 	// stoppedAt is the lowest number that the last scan has not dealt with, or End. hasMore says that
 	// another scan should follow at once.
 	stoppedAt int64
@@ -93,10 +97,36 @@ func (v *View) Range(shard int64) (first, last int64) {
 // HasMore says whether the last scan of a shard has left rows for the next one.
 func (v *View) HasMore(shard int64) bool { return v.shards[shard].hasMore }
 
-// IsDrained says whether a shard has no queued row up to Highest.
+// IsDrained says whether a shard has no row up to Highest that a further claim would have to list.
 func (v *View) IsDrained(shard int64) bool {
 	s := &v.shards[shard]
-	return s.position >= v.watermark.highest && s.stoppedAt == End && len(v.watermark.longWriters) == 0
+	return max(s.position, s.listedTo) >= v.watermark.highest && s.stoppedAt == End && len(v.watermark.longWriters) == 0
+}
+
+// NoteListed takes the numbers that a claim has found in the given shards. If they continue the
+// known numbers without a gap, no open transaction has any of them. The shards are then drained
+// without waiting for the watermark.
+func (c *Cursor) NoteListed(planned *View, shards []int64, numbers iter.Seq[int64]) {
+	known := planned.watermark.value
+	for i := range planned.shards {
+		known = max(known, planned.shards[i].listedTo)
+	}
+	highest, count := known, uint64(0)
+	for number := range numbers {
+		if number > known {
+			highest, count = max(highest, number), count+1
+		}
+	}
+	if count != Distance(known, highest) {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, id := range shards {
+		if s := &c.state.shards[id]; s.rewinds == planned.shards[id].rewinds {
+			s.listedTo = highest
+		}
+	}
 }
 
 // Highest is the last number known to be drawn, or Start.
@@ -244,5 +274,6 @@ func (v *View) rewindAll(to int64) {
 
 func (s *shard) rewind(to int64) {
 	s.position, s.delayedFrom = min(s.position, to), min(s.delayedFrom, to)
+	s.listedTo = Start
 	s.rewinds++
 }

@@ -232,7 +232,6 @@ func (s *Session) own(ids []int64) {
 	}
 	s.config.Taken(ids)
 	s.mu.Lock()
-	s.tookShardsAt = time.Now()
 	for _, id := range ids {
 		s.shards[id].Owned, s.shards[id].Usable = true, true
 	}

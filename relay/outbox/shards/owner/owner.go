@@ -34,7 +34,6 @@ package owner
 
 import (
 	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -89,8 +88,6 @@ type Session struct {
 
 	mu   sync.Mutex
 	role Role
-	// tookShardsAt is when the session last got more shards.
-	tookShardsAt time.Time
 	// confirmedAt is when the last answered heartbeat was sent. The server counts the lease from a
 	// later moment.
 	confirmedAt time.Time
@@ -174,16 +171,6 @@ func (s *Session) WantShards() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.workedAt = time.Now()
-}
-
-// TookShardsAt is when the session last got more shards. It is zero while the session has none.
-func (s *Session) TookShardsAt() time.Time {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !slices.ContainsFunc(s.shards[:], func(shard Shard) bool { return shard.Owned }) {
-		return time.Time{}
-	}
-	return s.tookShardsAt
 }
 
 // LacksShardsFor is how long the session has been below its share. That time is normally short,

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
 )
 
 // Role is a relay's part in serving the table, as of its last balance.
@@ -93,7 +95,7 @@ func (s *Session) updateRole(ctx context.Context) (signs, error) {
 // inactiveAfter is how long a relay keeps its shards without a batch and without claiming. It then
 // gives them up, because it may be the only relay with a tripped circuit breaker. A relay that has
 // nothing to publish claims twice in that time.
-const inactiveAfter = 3 * time.Second
+const inactiveAfter = 2 * event.IdleClaimEvery
 
 // isWorking says whether the relay has a batch, or is ready for one. Whether its batches succeed is
 // for the caller of Resign to judge.

@@ -5,9 +5,14 @@
 -- error from a server that has become a standby.
 -- With @has_dead_rows it assumes that there are blocking rows, because looking for them would step
 -- over the dead rows.
+-- It includes the check of version.sql, so it rolls back if the table has changed.
 /* relayfleet:claim_state */
 SELECT statement_timestamp() AS now, current_setting('transaction_read_only')::bool AS read_only,
        CASE WHEN @has_dead_rows::bool THEN true ELSE EXISTS (SELECT FROM {{.Table}} AS o WHERE {{template "isDelayed" .}}) END AS has_delayed,
        {{if .Halt}}CASE WHEN @has_dead_rows::bool THEN true ELSE EXISTS (SELECT FROM {{.Table}} AS o WHERE {{template "isFailed" .}}) END{{else}}false{{end}} AS has_halted,
        {{if .SequenceHasPosition}}{{template "sequencePosition" .}}{{else}}NULL::int8{{end}} AS sequence_position,
-       {{template "openWriters" .}} AS open_writers;
+       {{template "openWriters" .}} AS open_writers,
+       checked.assertion
+FROM (
+{{template "checkedVersion" .}}
+) AS checked;

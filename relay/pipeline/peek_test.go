@@ -19,10 +19,10 @@ import (
 type sequenceStore struct {
 	*fakeShardStore
 
-	guard        sync.Mutex
-	lastDrawn    int64
-	openWriters  int
-	tookShardsAt time.Time
+	guard       sync.Mutex
+	lastDrawn   int64
+	openWriters int
+	hasShards   bool
 	// isDrained is as of the last claim.
 	isDrained      bool
 	committedAt    map[string]time.Time
@@ -32,7 +32,7 @@ type sequenceStore struct {
 
 func startWithSequence(t *testing.T, changes ...func(*Config)) (*sequenceStore, func()) {
 	t.Helper()
-	s := &sequenceStore{committedAt: map[string]time.Time{}, tookShardsAt: time.Now()}
+	s := &sequenceStore{committedAt: map[string]time.Time{}, hasShards: true}
 	var f *fixture
 	f, s.fakeShardStore = newShardFixture(0, 2)
 	f.withWorkers(2, func(c *Config) {
@@ -78,16 +78,16 @@ func (s *sequenceStore) IsDrained() bool {
 	return s.isDrained
 }
 
-func (s *sequenceStore) TookShardsAt() time.Time {
+func (s *sequenceStore) HasShards() bool {
 	s.guard.Lock()
 	defer s.guard.Unlock()
-	return s.tookShardsAt
+	return s.hasShards
 }
 
-func (s *sequenceStore) setTookShardsAt(at time.Time) {
+func (s *sequenceStore) setHasShards(has bool) {
 	s.guard.Lock()
 	defer s.guard.Unlock()
-	s.tookShardsAt = at
+	s.hasShards = has
 	signal(s.changed)
 }
 
@@ -121,6 +121,9 @@ func (s *sequenceStore) take() (waits []time.Duration, peeks, claims int) {
 	return waits, peeks, claims
 }
 
+// idleClaims is how many claims check the table during a time without inserts.
+func idleClaims(idle time.Duration) int { return int(idle / event.IdleClaimEvery) }
+
 func TestCommitWaitsATwentiethOfTheSilenceBeforeIt(t *testing.T) {
 	const commits = 50
 	for _, gap := range []time.Duration{11 * time.Millisecond, 53 * time.Millisecond, time.Second, time.Minute} {
@@ -134,8 +137,8 @@ func TestCommitWaitsATwentiethOfTheSilenceBeforeIt(t *testing.T) {
 			waits, _, claims := s.take()
 			require.Len(t, waits, commits)
 			const afterIdleness = 15
-			require.LessOrEqual(t, slices.Max(waits[afterIdleness:]), min(max(gap/peeksPerSilence, shortestPeek), longestPoll), gap)
-			require.LessOrEqual(t, claims, commits)
+			require.LessOrEqual(t, slices.Max(waits[afterIdleness:]), min(max(gap/peeksPerSilence, shortestPoll), longestPoll)+commitWait, gap)
+			require.LessOrEqual(t, claims, commits+commits*idleClaims(gap))
 		})
 	}
 }
@@ -150,7 +153,7 @@ func TestInsertsIntoOtherShardsKeepARelayPrompt(t *testing.T) {
 		}
 		waits, _, _ := s.take()
 		require.Len(t, waits, 10)
-		require.LessOrEqual(t, slices.Max(waits), shortestPeek)
+		require.LessOrEqual(t, slices.Max(waits), shortestPoll+commitWait)
 	})
 }
 
@@ -184,12 +187,12 @@ func TestRolledBackInsertKeepsNoRelayPollingFast(t *testing.T) {
 		end(false)
 		time.Sleep(3 * time.Second)
 		_, _, claims := s.take()
-		require.Less(t, claims, 12)
+		require.Less(t, claims, 12+idleClaims(3*time.Second))
 
 		time.Sleep(time.Minute)
 		_, peeks, claims := s.take()
-		require.InDelta(t, int(time.Minute/longestPoll), peeks, 1)
-		require.Zero(t, claims)
+		require.InDelta(t, int(time.Minute/longestPoll), peeks+claims, 1)
+		require.InDelta(t, idleClaims(time.Minute), claims, 1)
 	})
 }
 
@@ -205,7 +208,7 @@ func TestSpareNeitherPeeksNorClaimsForACommit(t *testing.T) {
 		notifications := make(chan struct{}, 1)
 		s, stop := startWithSequence(t, listening(notifications, new(bool)))
 		defer stop()
-		s.setTookShardsAt(time.Time{})
+		s.setHasShards(false)
 		for range 300 {
 			time.Sleep(50 * time.Millisecond)
 			s.insert()(false)
@@ -213,7 +216,7 @@ func TestSpareNeitherPeeksNorClaimsForACommit(t *testing.T) {
 		}
 		_, peeks, claims := s.take()
 		require.Zero(t, peeks)
-		require.InDelta(t, int(15*time.Second/notifiedPoll), claims, 2)
+		require.InDelta(t, int(15*time.Second/event.IdleClaimEvery), claims, 2)
 	})
 }
 
@@ -222,7 +225,7 @@ func TestRelayThatTakesShardsPollsAndBlamesNoTrigger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var blamed bool
 		s, stop := startWithSequence(t, listening(make(chan struct{}), &blamed))
-		s.setTookShardsAt(time.Now())
+		s.setHasShards(true)
 		for range 20 {
 			s.insert()(true)
 			time.Sleep(50 * time.Millisecond)
@@ -230,7 +233,8 @@ func TestRelayThatTakesShardsPollsAndBlamesNoTrigger(t *testing.T) {
 		stop()
 		waits, _, _ := s.take()
 		require.Len(t, waits, 20)
-		require.LessOrEqual(t, slices.Max(waits), 2*minShardWait)
+		require.LessOrEqual(t, slices.Max(waits), silentWait)
+		require.LessOrEqual(t, slices.Max(waits[6:]), 8*time.Millisecond, "after the first rows the relay peeks")
 		require.False(t, blamed)
 	})
 }

@@ -1,0 +1,167 @@
+package pipeline
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
+)
+
+// waiter makes the claimer wait between two claims, as nextStep (polling.go) says.
+type waiter struct {
+	*Pipeline
+	pollInterval time.Duration
+	// lastDrawn is the last number that the table's sequence has given out, and drawnAt is when a
+	// claim first saw it. lastDrawn is nil if the store cannot peek.
+	lastDrawn *int64
+	drawnAt   time.Time
+	missing   missingNotifications
+}
+
+// wait blocks until the next claim is due, or ctx ends. It reports whether a notification or the
+// store has announced rows for that claim.
+func (w *waiter) wait(ctx context.Context, foundRows bool) (isAnnounced bool) {
+	claimedAt, hasDrawn := time.Now(), false
+	for ctx.Err() == nil {
+		polling := w.mode.polling()
+		s := situation{
+			sinceClaim: time.Since(claimedAt), sinceInsert: time.Since(w.drawnAt), untilTick: event.UntilNext(event.Tick),
+			batchWait: shortestPoll, pollInterval: w.pollInterval,
+			isSignalled: isAnnounced, hasDrawn: hasDrawn, isSpare: polling.isSpare,
+			expectsSignals: w.isNotified() && time.Now().After(polling.pollUntil),
+			canPeek:        w.lastDrawn != nil, isDrained: polling.isDrained,
+		}
+		if foundRows {
+			s.batchWait = polling.batchWait
+		}
+		sleep, then := nextStep(s)
+		switch {
+		case s.isSignalled:
+			_ = job.Sleep(ctx, sleep)
+		case w.awaitSignal(ctx, polling, sleep):
+			isAnnounced = true
+			continue
+		}
+		if then == claim {
+			return w.takeSignals(polling) || isAnnounced
+		}
+		hasDrawn = w.peek(ctx)
+	}
+	return false
+}
+
+// awaitSignal reports whether a signal arrives in time. A spare ignores notifications, because it
+// has nothing to claim.
+func (w *waiter) awaitSignal(ctx context.Context, polling polling, timeout time.Duration) bool {
+	notifications := w.config.Notifications
+	if polling.isSpare {
+		notifications = nil
+	}
+	select {
+	case <-time.After(timeout):
+		return false
+	case <-notifications:
+		w.notified()
+	case <-polling.changed:
+	case <-w.deferred.claimWanted:
+	case <-ctx.Done():
+	}
+	return true
+}
+
+// takeSignals consumes the pending signals, and reports whether there were any. The next claim
+// covers them all, so they must not cause another.
+func (w *waiter) takeSignals(polling polling) bool {
+	isNotified := !polling.isSpare && received(w.config.Notifications)
+	if isNotified {
+		w.notified()
+	}
+	hasChanged, isWanted := received(polling.changed), received(w.deferred.claimWanted)
+	return isNotified || hasChanged || isWanted
+}
+
+func received(signal <-chan struct{}) bool {
+	select {
+	case <-signal:
+		return true
+	default:
+		return false
+	}
+}
+
+// peek reports whether the sequence may have moved since the last claim.
+func (w *waiter) peek(ctx context.Context) bool {
+	hasDrawn, err := w.config.Store.(ShardStore).HasDrawnSince(ctx, *w.lastDrawn)
+	if err != nil && ctx.Err() == nil {
+		w.storeFailed(err)
+	}
+	return hasDrawn || err != nil
+}
+
+// claimed notes the result of a claim. wasAnnounced is false after a poll or a peek.
+func (w *waiter) claimed(b event.Batch, wasAnnounced bool) {
+	hasDrawn := b.LastDrawn != nil && (w.lastDrawn == nil || *w.lastDrawn != *b.LastDrawn)
+	if hasDrawn {
+		w.drawnAt = time.Now()
+	}
+	w.lastDrawn = b.LastDrawn
+
+	// A commit does not move the sequence, so only a poll can find the row of an open transaction.
+	awaitsCommit := hasDrawn && !b.SawLastDrawn
+	// The trigger stops notifying when commits come fast, so polling must be ready to take over.
+	mayTakeOver := wasAnnounced && w.isNotified()
+	w.pollInterval = nextPollInterval(w.pollInterval, len(b.Events) > 0, b.More || awaitsCommit || mayTakeOver)
+
+	isNew := func(e event.Event) bool { return e.Attempts <= 1 }
+	hasNewRows := b.Reclaimed == 0 && slices.ContainsFunc(b.Events, isNew)
+	if hasNewRows && !wasAnnounced && w.isListening() {
+		w.notificationMissed(time.Now())
+	}
+}
+
+func (w *waiter) isListening() bool { return w.config.Listening != nil && w.config.Listening() }
+
+// isNotified says whether the relay relies on notifications. After it has found rows without one,
+// it does not until the next one arrives.
+func (w *waiter) isNotified() bool { return w.isListening() && w.missing.count == 0 }
+
+const (
+	// The relay warns after maxMissedNotifies claims in a row have found new rows without a
+	// notification, over at least minMissingFor. Less can be harmless: a scheduled row becomes due
+	// without a notification, and none is sent for a moment after the wake lock's holder has died.
+	maxMissedNotifies, minMissingFor = 3, 2 * event.WakeLockEvery
+	// reportMissingEvery is the shortest time between two warnings. If some writers notify and others
+	// do not, the relay would otherwise warn again and again.
+	reportMissingEvery = 5 * time.Minute
+)
+
+// missingNotifications describes the claims since the last notification that have found new rows.
+type missingNotifications struct {
+	count      int
+	since      time.Time
+	isReported bool
+	reportedAt time.Time
+}
+
+func (w *waiter) notificationMissed(now time.Time) {
+	m := &w.missing
+	if m.count == 0 {
+		m.since = now
+	}
+	m.count++
+	isLasting := m.count >= maxMissedNotifies && now.Sub(m.since) >= minMissingFor
+	if isLasting && !m.isReported && now.Sub(m.reportedAt) > reportMissingEvery {
+		m.isReported, m.reportedAt = true, now
+		w.observe(NotifyTriggerChanged{Working: false})
+	}
+}
+
+func (w *waiter) notified() {
+	w.observe(WokenUp{})
+	if w.missing.isReported {
+		w.observe(NotifyTriggerChanged{Working: true})
+	}
+	w.missing.count, w.missing.isReported = 0, false
+}
