@@ -72,7 +72,7 @@
 // in 'other program'. They take part as two relays in rates and quiet, and wherever single relays
 // do.
 //
-// The run prints a Markdown table as each part ends, and at last each target as met or missed.
+// The run prints a Markdown table as each part ends.
 // Servers and Debezium start once. Contenders take turns, in another order in each run, and except
 // in the part quiet only one runs at a time. A contender that fails is left out of that table, and
 // the run ends with its error. BENCH_JSON gets the whole run in the format of package results, and
@@ -93,19 +93,6 @@
 //	kills     once: lost events, duplicates and events out of order after three SIGKILLs and
 //	          restarts in a drain of three quarters of BENCH_EVENTS with 1,000 keys; pollers are
 //	          killed in turn, and an event that Debezium loses does not fail the run
-//
-// The targets are those of two relays, unless they name others:
-//
-//	p50, p99      at 20 and 200 commits/s below Debezium's without exactly once, and at the least
-//	              below Debezium's with it; p50 at 1 commit/s at most 35 ms
-//	database CPU  at 1 commit/s at most 1.5 times the other program's; at 20 and 200 at most 1.3
-//	              times that with one relay; at 200 at most 1.75 times Debezium's without exactly
-//	              once
-//	takeover      in every run at most 0.3 s after SIGKILL, and 0.1 s after SIGTERM
-//	memory        at most 64 MB in the drain
-//	idle          no more database CPU, own CPU and round trips than the other program
-//	single relays no figure worse than the other program's by more than a tenth, but the database's
-//	              CPU at 20 commits/s by a third
 //
 // BENCH_RATES=20,200 replaces the rates of the parts rates and single. BENCH_ONLY selects by the
 // names above. This is one short measurement, with a short warm-up of the broker:

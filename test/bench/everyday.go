@@ -129,7 +129,6 @@ func (d *ordinaryDay) measure(ctx context.Context) error {
 	run(d.triggerCost, writersPart)
 	run(d.insertCosts, insertsPart)
 	run(d.kills, killsPart) // It is last, because it leaves Debezium cold.
-	d.print(judge(d.results).sheet)
 	d.results.Finished = ctx.Err() == nil
 	return errors.Join(append(errs, ctx.Err(), d.saveResults())...)
 }

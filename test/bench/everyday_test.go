@@ -2,15 +2,12 @@ package main
 
 import (
 	"errors"
-	"math"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
-
-	"github.com/relayfleet/relayfleet/test/bench/results"
 )
 
 func TestArrivalsAreSeededAndExponential(t *testing.T) {
@@ -37,74 +34,6 @@ func TestFewSamplesArePooled(t *testing.T) {
 	}
 	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 9, commits: 60, isPooled: true}, summarize(runs(20)))
 	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 2, commits: 3000}, summarize(runs(1000)))
-}
-
-func rateRow(c results.Contender, rate int, p50, p99, databaseMS float64) results.Rate {
-	return results.Rate{Contender: c, CommitsPerSecond: rate, P50Ms: p50, P99Ms: p99, Cost: results.Cost{DatabaseCPUMsPerSecond: databaseMS}}
-}
-
-func TestTargetsOfTheRecommendedSetup(t *testing.T) {
-	run := results.Run{
-		Rates: []results.Rate{
-			rateRow(results.TwoRelays, 1, 36, 90, 15), rateRow(results.OtherTwoRelays, 1, 60, 130, 10),
-			rateRow(results.TwoRelays, 200, 4, 15, 140), rateRow(results.OneRelay, 200, 4, 15, 100),
-			rateRow(results.Debezium, 200, 10, 15, 80), rateRow(results.DebeziumExactlyOnce, 200, 20, 30, 70),
-			rateRow(results.Debezium, 20, 10, 15, 8), // Without the relays' row it has no verdict.
-		},
-		Takeover: []results.Takeover{
-			{Signal: results.Kill, LongestSeconds: 0.2}, {Signal: results.CleanStop, MedianSeconds: 0.05, LongestSeconds: 0.2},
-		},
-		Drain: []results.Drain{{Contender: results.TwoRelays, PeakMB: 64}},
-	}
-	require.Equal(t, `### Targets
-
-| figure | target | measured | verdict |
-| --- | --- | --- | --- |
-| p50 at 200 commits/s, times Debezium's without exactly once | below 1 | 0.40 | met |
-| p99 at 200 commits/s, times Debezium's without exactly once | below 1 | 1.00 | missed |
-| p50 at 200 commits/s, times Debezium's with exactly once | below 1 | 0.20 | met |
-| p99 at 200 commits/s, times Debezium's with exactly once | below 1 | 0.50 | met |
-| p50 at 1 commit/s, ms | at most 35 | 36.0 | missed |
-| database CPU at 1 commit/s, times the other program's | at most 1.5 | 1.50 | met |
-| database CPU at 200 commits/s, times that with one relay | at most 1.3 | 1.40 | missed |
-| database CPU at 200 commits/s, times Debezium's without exactly once | at most 1.75 | 1.75 | met |
-| longest wait after SIGKILL in any run, s | at most 0.3 | 0.20 | met |
-| longest wait after SIGTERM in any run, s | at most 0.1 | 0.20 | missed |
-| peak memory, MB | at most 64 | 64.0 | met |
-`, judge(run).String())
-}
-
-func TestTargetsAgainstTheOtherProgram(t *testing.T) {
-	run := results.Run{
-		Rates: []results.Rate{
-			rateRow(results.Single, 20, 11, 0, 13), rateRow(results.OtherSingle, 20, 10, 0, 10),
-			rateRow(results.Single, 200, 0, 12, 13), rateRow(results.OtherSingle, 200, 0, 10, 10),
-		},
-		Drain: []results.Drain{
-			{Contender: results.SingleExactlyOnce, EventsPerSecond: 80, PeakMB: 50},
-			{Contender: results.OtherSingleExactlyOnce, EventsPerSecond: 100, PeakMB: 50},
-		},
-		Idle: []results.Idle{
-			{Contender: results.TwoRelays, Cost: results.Cost{RoundTripsPerSecond: 21}},
-			{Contender: results.OtherTwoRelays, Cost: results.Cost{RoundTripsPerSecond: 20}},
-		},
-	}
-	require.Equal(t, [][]string{
-		{"idle, with a standby: round trips" + timesOther, "at most 1", "1.05", "missed"},
-		{"no standby, at least once: p50 at 20 commits/s" + timesOther, "at most 1.1", "1.10", "met"},
-		{"no standby, at least once: database CPU at 20 commits/s" + timesOther, "at most 1.33", "1.30", "met"},
-		{"no standby, at least once: p99 at 200 commits/s" + timesOther, "at most 1.1", "1.20", "missed"},
-		{"no standby, at least once: database CPU at 200 commits/s" + timesOther, "at most 1.1", "1.30", "missed"},
-		{"no standby, exactly once: drain" + timesOther, "at least 0.9", "0.80", "missed"},
-		{"no standby, exactly once: peak memory" + timesOther, "at most 1.1", "1.00", "met"},
-	}, judge(run).Rows)
-}
-
-func TestRatioToZeroIsNotJudged(t *testing.T) {
-	goals := newTargets()
-	goals.atLeast("infinite", 1, math.Inf(1))
-	goals.atLeast("undefined", 1, math.NaN())
-	require.Empty(t, goals.Rows)
 }
 
 func TestCommandHasOnlyTheBenchmarksVariables(t *testing.T) {

@@ -21,9 +21,6 @@ const (
 	largestFleet    = 4
 )
 
-// scalingTargets are the least rates by the fleet's size, in times that of one relay.
-var scalingTargets = map[int]float64{2: 1.8, largestFleet: 3.2}
-
 // bottleneck is what holds each relay back.
 type bottleneck struct {
 	relay *relayProcess
@@ -31,8 +28,6 @@ type bottleneck struct {
 	limits []cgroup
 	// eventsPerRelay makes the drains of all fleets equally long.
 	eventsPerRelay int
-	// fillsMachine: one relay uses most of a small machine, so more of them have no target.
-	fillsMachine bool
 }
 
 // limitedFleet is a number of relays with the same bottleneck.
@@ -97,7 +92,7 @@ func (b *bench) bottlenecks(relay *relayProcess, limits []cgroup, distantBroker 
 		small := relay.byShard(fmt.Sprintf("%s to the broker, batches of %d", brokerDistance, smallBatch))
 		usual := relay.byShard(fmt.Sprintf("%s to the broker, default batches", brokerDistance))
 		small.batchSize, small.brokers, usual.brokers = smallBatch, []string{distantBroker}, []string{distantBroker}
-		all = append(all, bottleneck{relay: small, eventsPerRelay: share}, bottleneck{relay: usual, eventsPerRelay: b.events, fillsMachine: true})
+		all = append(all, bottleneck{relay: small, eventsPerRelay: share}, bottleneck{relay: usual, eventsPerRelay: b.events})
 	}
 	return all
 }
@@ -106,8 +101,8 @@ func (b *bench) compareFleets(ctx context.Context, s *site, all []bottleneck) (e
 	if err := s.storeBacklog(ctx, b.events); err != nil {
 		return err
 	}
-	table, goals := newSheet("Scaling", "bottleneck", "relays", "events/s", "times one relay",
-		"cores: relays", "database", "broker", "machine busy %"), newTargets()
+	table := newSheet("Scaling", "bottleneck", "relays", "events/s", "times one relay",
+		"cores: relays", "database", "broker", "machine busy %")
 	for _, limit := range all {
 		if !b.wants(limit.relay.name()) {
 			continue
@@ -121,13 +116,9 @@ func (b *bench) compareFleets(ctx context.Context, s *site, all []bottleneck) (e
 			f, r := fleets[i], medianFleetRun(runs[i])
 			gain := r.perSecond / medianFleetRun(runs[0]).perSecond
 			table.add(f.relay.name(), f.size, r.perSecond, gain, r.relays, r.database, r.broker, r.busyPercent)
-			if target, hasTarget := scalingTargets[f.size]; hasTarget && !f.fillsMachine {
-				goals.atLeast(f.name()+", times one relay", target, gain)
-			}
 		}
 	}
 	b.keep(table)
-	b.keep(goals.sheet)
 	return errors.Join(err, b.report())
 }
 

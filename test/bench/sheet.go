@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 )
@@ -49,32 +48,3 @@ func (b *bench) keep(s sheet) {
 		b.table.Sheets = append(b.table.Sheets, s)
 	}
 }
-
-// targets compares figures with their targets. A missed target never fails the run.
-type targets struct{ sheet }
-
-func newTargets() *targets {
-	return &targets{sheet: newSheet("Targets", "figure", "target", "measured", "verdict")}
-}
-
-func (t *targets) atMost(figure string, limit, measured float64) {
-	t.judge(figure, fmt.Sprint("at most ", limit), measured, measured <= limit)
-}
-
-func (t *targets) atLeast(figure string, limit, measured float64) {
-	t.judge(figure, fmt.Sprint("at least ", limit), measured, measured >= limit)
-}
-
-func (t *targets) belowOne(figure string, ratio float64) {
-	t.judge(figure, "below 1", ratio, ratio < 1)
-}
-
-// judge leaves out a figure that was not measured, and a ratio to a baseline of 0.
-func (t *targets) judge(figure, target string, measured float64, isMet bool) {
-	if math.IsNaN(measured) || math.IsInf(measured, 0) {
-		return
-	}
-	t.add(figure, target, measured, verdict[isMet])
-}
-
-var verdict = map[bool]string{true: "met", false: "missed"}
