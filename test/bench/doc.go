@@ -59,6 +59,7 @@
 // contenders each have such a standby:
 //
 //	two relays, exactly once
+//	                        with wakeUp.mode Poll, on a table without the trigger
 //	one relay, exactly once
 //	Debezium                with BENCH_PEERS=1
 //	Debezium, exactly once  with BENCH_PEERS=1: distributed Connect, a Kafka transaction for each

@@ -164,6 +164,9 @@ func (d *ordinaryDay) fleets(s *site, names ...string) (wanted []entrant) {
 		if kind != singleName {
 			relay.delivery = settings.ExactlyOnce
 		}
+		if kind == twoRelaysName || kind == oneRelayName { // The checklist leaves the trigger out beside a standby.
+			relay.wakeUp.Mode = settings.WakeUpPoll
+		}
 		if kind == twoRelaysName || kind == twoNotifiedName {
 			size = 2
 		}

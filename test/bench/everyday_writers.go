@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/bench/results"
 )
 
@@ -19,7 +20,7 @@ func (d *ordinaryDay) triggerCost(ctx context.Context) error {
 	}
 	with := newFleet(d.relay.byShard("writers with the trigger"), 1)
 	without := newFleet(d.relay.byShard("writers without the trigger"), 1)
-	without.withoutTrigger = true
+	without.wakeUp.Mode = settings.WakeUpPoll
 	runs, err := inTurn(ctx, d.bench, []entrant{{with, d.plain}, {without, d.plain}}, func(e entrant, _ int) (perSecond float64, err error) {
 		err = e.whileRunning(ctx, func() (err error) {
 			perSecond, err = e.writeAtFullLoad(ctx, d.lasting(3*time.Second))

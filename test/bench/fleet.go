@@ -19,8 +19,7 @@ import (
 type fleet struct {
 	// relayProcess is the first member, which stands for all in what they have in common.
 	*relayProcess
-	members        []*relayProcess
-	withoutTrigger bool
+	members []*relayProcess
 }
 
 // newFleet returns that many relays like o.
@@ -35,12 +34,7 @@ func newFleet(o *relayProcess, size int) *fleet {
 
 func (f *fleet) processes() []service.Process { return processesOf(f.members) }
 
-func (f *fleet) reset(ctx context.Context, s *services) error {
-	if err := s.recreateTables(ctx, f); err != nil || !f.withoutTrigger {
-		return err
-	}
-	return s.exec(ctx, "DROP TRIGGER relayfleet_wake ON "+f.table.SQL())
-}
+func (f *fleet) reset(ctx context.Context, s *services) error { return s.recreateTables(ctx, f) }
 
 func (f *fleet) start(ctx context.Context, s *services) (err error) {
 	for _, member := range f.members {

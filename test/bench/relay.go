@@ -53,6 +53,8 @@ type relayProcess struct {
 	// ordering is that of the settings; the zero value is the preset's default.
 	ordering settings.Ordering
 	delivery settings.Delivery
+	// wakeUp with the mode Poll also leaves a Queue table without the trigger.
+	wakeUp settings.WakeUp
 	// batchSize is 0 for the default, and brokers is nil for the cluster's own addresses.
 	batchSize int
 	brokers   []string
@@ -99,6 +101,9 @@ func (o *relayProcess) prepare(ctx context.Context, s *services) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	if o.wakeUp.Mode == settings.WakeUpPoll {
+		ddl += "DROP TRIGGER relayfleet_wake ON " + o.table.SQL()
+	}
 	return 0, s.exec(ctx, ddl)
 }
 
@@ -135,6 +140,7 @@ func (o *relayProcess) start(_ context.Context, s *services) (err error) {
 		LeaseDurationSeconds: int(lease.Seconds()),
 		Ordering:             o.ordering,
 		Delivery:             o.delivery,
+		WakeUp:               o.wakeUp,
 		BatchSize:            o.batchSize,
 		Database:             settings.Database{URIFile: uri, TLS: settings.TLS{CAFile: s.server.CAFile()}},
 		Kafka:                settings.Kafka{BootstrapServers: brokers, Compression: codec},
