@@ -10,13 +10,12 @@ import (
 // compared lists the contenders of the charts and the main tables, in their order. All have a
 // synchronous standby.
 var compared = []results.Contender{
-	results.TwoRelays, results.OneRelay, results.Debezium, results.DebeziumExactlyOnce, results.TwoPollers,
+	results.TwoRelays, results.Debezium, results.DebeziumExactlyOnce, results.TwoPollers,
 }
 
 // names gives each contender with its delivery mode.
 var names = map[results.Contender]string{
 	results.TwoRelays:           "Two relays, exactly once",
-	results.OneRelay:            "One relay, exactly once",
 	results.Debezium:            "Debezium, at least once",
 	results.DebeziumExactlyOnce: "Debezium, exactly once",
 	results.TwoPollers:          "Two pollers, at least once",

@@ -60,7 +60,6 @@
 //
 //	two relays, exactly once
 //	                        with wakeUp.mode Poll, on a table without the trigger
-//	one relay, exactly once
 //	Debezium                with BENCH_PEERS=1
 //	Debezium, exactly once  with BENCH_PEERS=1: distributed Connect, a Kafka transaction for each
 //	                        poll, backoffs of 1 ms, and a read_committed consumer
@@ -70,8 +69,8 @@
 //
 // The single relays have none: 'no standby, at least once' and 'no standby, exactly once'.
 // BENCH_OTHER adds the same relays of another build, which needs the tag nomanager. Their names end
-// in 'other program'. They take part as two relays in rates and quiet, and wherever single relays
-// do.
+// in 'other program'. They get the same tables and settings, and take part as two relays in rates,
+// quiet and drain, and as a single relay with exactly once in single and quiet.
 //
 // The run prints a Markdown table as each part ends.
 // Servers and Debezium start once. Contenders take turns, in another order in each run, and except

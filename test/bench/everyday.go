@@ -16,7 +16,6 @@ import (
 // The names of the fleets. Only those that say so run without a standby.
 const (
 	twoRelaysName   = "two relays, exactly once"
-	oneRelayName    = "one relay, exactly once"
 	singleName      = "no standby, at least once"
 	singleOnceName  = "no standby, exactly once"
 	twoNotifiedName = "no standby, two relays"
@@ -164,7 +163,7 @@ func (d *ordinaryDay) fleets(s *site, names ...string) (wanted []entrant) {
 		if kind != singleName {
 			relay.delivery = settings.ExactlyOnce
 		}
-		if kind == twoRelaysName || kind == oneRelayName { // The checklist leaves the trigger out beside a standby.
+		if kind == twoRelaysName { // The checklist leaves the trigger out beside a standby.
 			relay.wakeUp.Mode = settings.WakeUpPoll
 		}
 		if kind == twoRelaysName || kind == twoNotifiedName {
@@ -177,10 +176,15 @@ func (d *ordinaryDay) fleets(s *site, names ...string) (wanted []entrant) {
 
 // contenders are those of the main tables. All of them have a standby.
 func (d *ordinaryDay) contenders() []entrant {
-	return slices.Concat(d.fleets(d.home, twoRelaysName, oneRelayName), d.rivals)
+	return slices.Concat(d.fleets(d.home, twoRelaysName), d.rivals)
 }
 
-// singles are single relays without a standby, in both delivery modes and of both programs.
+// contendersAndOther adds the two relays of the other program.
+func (d *ordinaryDay) contendersAndOther() []entrant {
+	return slices.Concat(d.fleets(d.home, twoRelaysName, twoRelaysName+ofOther), d.rivals)
+}
+
+// singles are single relays without a standby, in both delivery modes.
 func (d *ordinaryDay) singles() []entrant {
-	return d.fleets(d.plain, singleName, singleName+ofOther, singleOnceName, singleOnceName+ofOther)
+	return d.fleets(d.plain, singleName, singleOnceName, singleOnceName+ofOther)
 }

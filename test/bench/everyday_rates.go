@@ -86,8 +86,7 @@ func (d *ordinaryDay) warmUpRates(ctx context.Context) (failures error) {
 }
 
 func (d *ordinaryDay) ratesWithStandby(ctx context.Context) error {
-	all := slices.Concat(d.contenders(), d.fleets(d.home, twoRelaysName+ofOther))
-	return d.compareRates(ctx, "With a synchronous standby", all, usualRates, usualLength)
+	return d.compareRates(ctx, "With a synchronous standby", d.contendersAndOther(), usualRates, usualLength)
 }
 
 // ratesWithoutStandby leaves one commit a second to quietFleets.

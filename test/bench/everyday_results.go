@@ -20,7 +20,6 @@ import (
 // version.
 var contenderIDs = map[string]results.Contender{
 	twoRelaysName:    results.TwoRelays,
-	oneRelayName:     results.OneRelay,
 	debeziumName:     results.Debezium,
 	debeziumOnceName: results.DebeziumExactlyOnce,
 	pollersName:      results.TwoPollers,
@@ -30,7 +29,6 @@ var contenderIDs = map[string]results.Contender{
 	twoNotifiedName:  results.TwoNotified,
 
 	twoRelaysName + ofOther:   results.OtherTwoRelays,
-	singleName + ofOther:      results.OtherSingle,
 	singleOnceName + ofOther:  results.OtherSingleExactlyOnce,
 	twoNotifiedName + ofOther: results.OtherTwoNotified,
 }

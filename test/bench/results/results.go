@@ -105,10 +105,10 @@ type Sizes struct {
 // Contender identifies a measured program with its configuration.
 type Contender string
 
-// The contenders with a synchronous standby. These relays deliver exactly once.
+// The contenders with a synchronous standby. These relays deliver exactly once, and their table has
+// no trigger.
 const (
 	TwoRelays           Contender = "two-relays"
-	OneRelay            Contender = "one-relay"
 	Debezium            Contender = "debezium"
 	DebeziumExactlyOnce Contender = "debezium-exactly-once"
 	// TwoPollers are replicas of the hand-written program in test/bench/poller.
@@ -128,7 +128,6 @@ const (
 // The same contenders with the build that Versions.OtherRelay names.
 const (
 	OtherTwoRelays         = "other-" + TwoRelays
-	OtherSingle            = "other-" + Single
 	OtherSingleExactlyOnce = "other-" + SingleExactlyOnce
 	OtherTwoNotified       = "other-" + TwoNotified
 )
