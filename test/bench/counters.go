@@ -9,11 +9,13 @@ import (
 	"time"
 )
 
-// cost is what a contender causes. All but connections are per second.
+// cost is what a contender causes. All but connections and busyPercent are per second.
 type cost struct {
 	// databaseMS is the CPU time of all server processes, those of the application included.
 	databaseMS, processMS               float64
 	statements, roundTrips, connections float64
+	// busyPercent is the use of all cores, by any process.
+	busyPercent float64
 }
 
 func medianCost[R any](runs []R, of func(R) cost) cost {
@@ -23,6 +25,7 @@ func medianCost[R any](runs []R, of func(R) cost) cost {
 		statements:  medianBy(runs, func(r R) float64 { return of(r).statements }),
 		roundTrips:  medianBy(runs, func(r R) float64 { return of(r).roundTrips }),
 		connections: medianBy(runs, func(r R) float64 { return of(r).connections }),
+		busyPercent: medianBy(runs, func(r R) float64 { return of(r).busyPercent }),
 	}
 }
 
@@ -38,11 +41,19 @@ func (s *site) costOf(ctx context.Context, c contender, work func() error) (cost
 	if err != nil {
 		return cost{}, err
 	}
+	busyBefore, allBefore, err := machineTicks()
+	if err != nil {
+		return cost{}, err
+	}
 	began := time.Now()
 	if err := work(); err != nil {
 		return cost{}, err
 	}
 	seconds := time.Since(began).Seconds()
+	busy, all, err := machineTicks()
+	if err != nil {
+		return cost{}, err
+	}
 	for _, p := range c.processes() {
 		if !p.Alive() {
 			return cost{}, fmt.Errorf("%s has ended", c.name())
@@ -63,7 +74,7 @@ func (s *site) costOf(ctx context.Context, c contender, work func() error) (cost
 	return cost{
 		databaseMS: milliseconds(used.database) / seconds, processMS: milliseconds(used.relay) / seconds,
 		statements: float64(last.statements-first.statements) / counted, roundTrips: float64(requests) / counted,
-		connections: float64(len(last.requests)),
+		connections: float64(len(last.requests)), busyPercent: 100 * float64(busy-busyBefore) / float64(max(all-allBefore, 1)),
 	}, nil
 }
 

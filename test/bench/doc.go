@@ -113,7 +113,8 @@
 //	process CPU   the sum of all replicas; memory is that of the largest replica
 //	out of order  events whose first arrival follows that of a later event of the same key; a
 //	              repeated arrival is only a duplicate
-//	statements    pg_stat_statements, with BEGIN and COMMIT
+//	statements    pg_stat_statements, with BEGIN, COMMIT and peeks, but without the application's
+//	machine busy  the use of all cores by any process, from /proc/stat
 //	round trips   TCP segments with data that the server got, by ss of iproute2; a connection that
 //	              closes meanwhile is missed
 //

@@ -52,7 +52,7 @@ type rateSummary struct {
 // rateColumns are the titles of a rateSummary's cells.
 var rateColumns = []string{
 	"commits/s reached", "p50 ms", "p99 ms", "commits sampled",
-	"database CPU ms/s", "process CPU ms/s", "statements/s", "round trips/s", "connections",
+	"database CPU ms/s", "process CPU ms/s", "statements/commit", "round trips/s", "connections", "machine busy %",
 }
 
 func (s rateSummary) cells() []any {
@@ -60,7 +60,7 @@ func (s rateSummary) cells() []any {
 	if s.isPooled {
 		samples += ", pooled"
 	}
-	return []any{s.reached, s.p50, s.p99, samples, s.databaseMS, s.processMS, s.statements, s.roundTrips, int(s.connections)}
+	return []any{s.reached, s.p50, s.p99, samples, s.databaseMS, s.processMS, s.statements / s.reached, s.roundTrips, int(s.connections), s.busyPercent}
 }
 
 // warmUpRates runs small commits unmeasured: broker and Debezium compile their code again for them.

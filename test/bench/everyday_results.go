@@ -105,6 +105,6 @@ func (c cost) asResult() results.Cost {
 func (s rateSummary) asResult(name string, rate int) results.Rate {
 	return results.Rate{
 		Contender: contenderIDs[name], CommitsPerSecond: rate, ReachedPerSecond: s.reached, P50Ms: s.p50, P99Ms: s.p99,
-		CommitsSampled: s.commits, Pooled: s.isPooled, Cost: s.cost.asResult(),
+		CommitsSampled: s.commits, Pooled: s.isPooled, MachineBusyPercent: s.busyPercent, Cost: s.cost.asResult(),
 	}
 }

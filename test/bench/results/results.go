@@ -156,6 +156,8 @@ type Rate struct {
 	// Pooled means that the percentiles are those of all runs together, because one run has too few
 	// commits.
 	Pooled bool `json:"pooled"`
+	// MachineBusyPercent is the use of all cores. Near 100, the latency is mostly the wait for a core.
+	MachineBusyPercent float64 `json:"machineBusyPercent"`
 	Cost
 }
 
