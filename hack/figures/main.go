@@ -46,6 +46,9 @@ func generate(root string) (map[string]string, error) {
 	if !run.Finished {
 		return nil, errors.New(resultsFile + " is from a run that did not finish")
 	}
+	if len(run.Errors) > 0 {
+		return nil, fmt.Errorf("%s is from a run with errors: %q", resultsFile, run.Errors)
+	}
 	files := map[string]string{
 		"docs/images/chart-latency.svg":      latencyChart(run).svg(),
 		"docs/images/chart-drain.svg":        drainChart(run).svg(),

@@ -23,12 +23,16 @@ func TestCommittedFiguresAreCurrent(t *testing.T) {
 	}
 }
 
-func TestUnfinishedRunIsRefused(t *testing.T) {
+func TestIncompleteRunIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "docs"), 0o755))
 	require.NoError(t, results.Run{}.Write(filepath.Join(dir, resultsFile)))
 	_, err := generate(dir)
 	require.ErrorContains(t, err, "did not finish")
+
+	require.NoError(t, results.Run{Finished: true, Errors: []string{"no answer"}}.Write(filepath.Join(dir, resultsFile)))
+	_, err = generate(dir)
+	require.ErrorContains(t, err, "no answer")
 }
 
 func TestPlaceTables(t *testing.T) {

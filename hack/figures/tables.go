@@ -45,6 +45,7 @@ func tables(run results.Run) map[string]table {
 		"latency":      byRate(run, "p50 / p99, ms", percentiles),
 		"database-cpu": byRate(run, "database CPU, ms/s", func(r results.Rate) string { return measured(r.DatabaseCPUMsPerSecond) }),
 		"process-cpu":  byRate(run, "own CPU, ms/s", func(r results.Rate) string { return measured(r.ProcessCPUMsPerSecond) }),
+		"statements":   byRate(run, "statements per commit", func(r results.Rate) string { return measured(r.StatementsPerSecond / r.ReachedPerSecond) }),
 		"idle":         idleTable(run),
 		"single":       singleTable(run),
 		"avro":         avroTable(run),
@@ -56,7 +57,11 @@ func tables(run results.Run) map[string]table {
 	}
 }
 
-// summaryTable is the README's. It has a column for each contender but the single relay.
+// summaryRate is the README's rate in commits per second. At 200, two cores are nearly saturated,
+// and the figures say more about the machine than about the contenders.
+const summaryRate = 20
+
+// summaryTable is the README's. It has a column for each contender.
 func summaryTable(run results.Run) table {
 	shown := []results.Contender{results.TwoRelays, results.DebeziumExactlyOnce, results.Debezium, results.TwoPollers}
 	t := newTable("")
@@ -70,10 +75,9 @@ func summaryTable(run results.Run) table {
 		}
 		t.add(cells...)
 	}
-	for _, rate := range []int{20, 200} {
-		add("latency at "+results.RateName(rate)+", p50 / p99, ms", func(c results.Contender) string { return percentiles(run.RateOf(c, rate)) })
-	}
-	add("database CPU at 200 commits/s, ms/s", func(c results.Contender) string { return measured(run.RateOf(c, 200).DatabaseCPUMsPerSecond) })
+	at := " at " + results.RateName(summaryRate)
+	add("latency"+at+", p50 / p99, ms", func(c results.Contender) string { return percentiles(run.RateOf(c, summaryRate)) })
+	add("database CPU"+at+", ms/s", func(c results.Contender) string { return measured(run.RateOf(c, summaryRate).DatabaseCPUMsPerSecond) })
 	add("draining a backlog, events/s", func(c results.Contender) string { return measured(run.DrainOf(c).EventsPerSecond) })
 	add("memory per process, MB", func(c results.Contender) string { return measured(run.DrainOf(c).PeakMB) })
 	return t
