@@ -36,6 +36,10 @@ func TestFewSamplesArePooled(t *testing.T) {
 	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 2, commits: 3000}, summarize(runs(1000)))
 }
 
+func TestMedianOfTwoRunsIsTheirMean(t *testing.T) {
+	require.InDelta(t, 3, median([]float64{4, 2}), 0)
+}
+
 func TestCommandHasOnlyTheBenchmarksVariables(t *testing.T) {
 	command := commandOf([]string{"BENCH_ONLY=relay|exactly once", "HOME=/root", "BENCHMARK=x", "BENCH_JSON=/tmp/a.json", "BENCH=everyday"})
 	require.Equal(t, "BENCH=everyday BENCH_JSON=/tmp/a.json BENCH_ONLY='relay|exactly once' make bench", command)

@@ -36,8 +36,8 @@ func medianBy[R any](runs []R, figure func(R) float64) float64 {
 	return median(values)
 }
 
-// median is the middle of values, the upper one of two.
+// median is the middle of values, or the mean of the two in the middle.
 func median(values []float64) float64 {
 	slices.Sort(values)
-	return values[len(values)/2]
+	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
 }
