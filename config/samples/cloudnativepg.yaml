@@ -10,6 +10,8 @@ spec:
   table: public.outbox
   topic: orders.events
   delivery: ExactlyOnce
+  wakeUp:
+    mode: Poll   # no trigger, because the guide's Cluster has a synchronous standby
   database:
     host: orders-db-rw
     port: 5432

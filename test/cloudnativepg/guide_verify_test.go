@@ -45,6 +45,7 @@ func TestGuideToCloudNativePGAndStrimzi(t *testing.T) {
 	g.awaitHealthyFleet()
 	require.Equal(t, "relay", g.sql("SELECT DISTINCT usename FROM pg_stat_activity WHERE application_name LIKE 'relayfleet%'"))
 	require.Equal(t, "app", g.sql("SELECT tableowner FROM pg_tables WHERE tablename = 'outbox'"))
+	require.Equal(t, "0", g.sql("SELECT count(*) FROM pg_trigger WHERE tgname = 'relayfleet_wake'"))
 	require.Equal(t, "2", g.sql("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'"))
 
 	relays := g.relayContainers()

@@ -5,6 +5,7 @@ spec:
   table: public.outbox
   topic: orders.events
   delivery: ExactlyOnce
+  wakeUp: {mode: Poll}   # no trigger, because the database has a synchronous standby
   scaling: {minReplicas: 2, maxReplicas: 4}
   backlog: {limitBytes: 10000000000}   # 10 GB of the database's 50
   podMonitor: {mode: Create}
