@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
@@ -13,12 +14,8 @@ import (
 // follows the rows that were committed at its start. It does not hold new rows back: the relay
 // publishes them in their usual turn until the drain ends.
 
-// A listing is one query for the rows that are left. The pause after it is twenty times as long as
-// it took, within these limits, so that listings put little load on the database.
-const (
-	listingPauseFactor               = 20
-	minListingPause, maxListingPause = time.Second, 10 * time.Second
-)
+// listingPace spaces the listings, which are the queries for the rows that are left.
+var listingPace = job.Pace{Factor: 20, Min: time.Second, Max: 10 * time.Second}
 
 // lister returns the rows of sqlstore.Table.RowsLeft. Its first success marks the start.
 type lister func(context.Context) ([]sqlstore.WaitingRow, error)
@@ -122,7 +119,7 @@ func (d *Drain) isStartPublished(ctx context.Context, table drainedTable) (bool,
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.nextListing = time.Now().Add(min(max(listingPauseFactor*time.Since(began), minListingPause), maxListingPause))
+	d.nextListing = time.Now().Add(listingPace.After(time.Since(began)))
 	if err != nil {
 		return false, err
 	}

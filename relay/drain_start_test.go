@@ -70,7 +70,7 @@ func TestDrainBesideAWriter(t *testing.T) {
 					},
 					isOrdered: c.isOrdered,
 				}, idleLimit)
-				require.WithinDuration(t, began.Add(c.after), time.Now(), minListingPause+4*drainEvery)
+				require.WithinDuration(t, began.Add(c.after), time.Now(), listingPace.Min+4*drainEvery)
 				if c.want != "" {
 					require.ErrorContains(t, err, c.want)
 					return

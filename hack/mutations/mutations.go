@@ -262,7 +262,7 @@ var rowMutations = []mutation{
 	// The watermark.
 	{
 		"a watermark that no claim ever looks below",
-		overlay.Change{File: store + "/watermark.go", Old: `w.dueTime.IsZero() || started.Sub(w.fullScanAt) >= max(minFullInterval, min(pauseFactor*w.fullScanCost, maxFullInterval))`, New: `w.dueTime.IsZero()`},
+		overlay.Change{File: store + "/watermark.go", Old: `w.dueTime.IsZero() || started.Sub(w.fullScanAt) >= fullScanPace.After(w.fullScanCost)`, New: `w.dueTime.IsZero()`},
 		test{store, "TestWatermark"},
 	},
 	{

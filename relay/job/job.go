@@ -1,5 +1,5 @@
-// Package job starts and stops the background jobs of a relay. A job is a function that works until
-// its context ends.
+// Package job starts, paces and stops the background jobs of a relay. A job is a function that
+// works until its context ends.
 package job
 
 import (

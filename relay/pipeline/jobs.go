@@ -53,12 +53,10 @@ func (p *Pipeline) sampleBacklog(ctx context.Context) {
 // Purge deletes a few published rows and says whether there may be more.
 type Purge func(ctx context.Context) (deleted int, more bool, err error)
 
-const (
-	purgeEvery = 15 * time.Second
-	// After each delete, retention waits purgeWaitFactor times as long as the delete took, which
-	// leaves most of the database's time to claims.
-	purgeWaitFactor = 2
-)
+const purgeEvery = 15 * time.Second
+
+// purgePace spaces the deletes of one purge, which leaves most of the database's time to claims.
+var purgePace = job.Pace{Factor: 2}
 
 // runRetention deletes published rows until ctx ends. Its failures trip no breaker.
 func (p *Pipeline) runRetention(ctx context.Context) {
@@ -82,5 +80,5 @@ func (p *Pipeline) purgeOnce(ctx context.Context) (more bool) {
 	case err != nil && ctx.Err() == nil:
 		job.LogFailure(p.config.Log, "delete published rows", err)
 	}
-	return err == nil && more && job.Sleep(ctx, purgeWaitFactor*took) == nil
+	return err == nil && more && job.Sleep(ctx, purgePace.After(took)) == nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -15,9 +16,11 @@ import (
 // limit is reached, pg_hba.conf has been edited, or a smart shutdown has begun. Callers then take
 // turns on the open ones.
 
+// refusalPace keeps a busy relay from trying a refused login for each statement. An attempt can be
+// slow, because a full pooler refuses by letting it time out.
+var refusalPace = job.Pace{Factor: 10, Min: 2 * time.Second}
+
 const (
-	// refusalPause keeps a busy relay from trying a refused login for each statement.
-	refusalPause = 2 * time.Second
 	// maxSharingWait ends the wait of a caller who holds the only open connection itself.
 	maxSharingWait = 10 * time.Second
 	// refusalLifetime ends the warning of a relay that needs no further connection, and so cannot
@@ -99,9 +102,7 @@ func (db *DB) noteRefusal(err error, took time.Duration) bool {
 	if cause.Code == problem.ReadOnly || cause.Code == problem.PoolingMismatch {
 		return false
 	}
-	// A full pooler refuses by letting the attempt time out. The pause grows with the length of the
-	// attempt, so that such attempts take at most a tenth of the time.
-	previous := db.refusal.Swap(&refusal{cause, time.Now().Add(refusalPause + 10*took)})
+	previous := db.refusal.Swap(&refusal{cause, time.Now().Add(refusalPace.After(took))})
 	if previous.isRecent() && previous.cause.Code == cause.Code {
 		return true
 	}

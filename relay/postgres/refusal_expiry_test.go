@@ -20,7 +20,7 @@ func TestRefusalIsForgottenUnlessItRecurs(t *testing.T) {
 			time.Sleep(refusalLifetime)
 			require.NotNil(t, db.RecentRefusal())
 		}
-		time.Sleep(refusalPause)
+		time.Sleep(refusalPace.Min)
 		require.Nil(t, db.RecentRefusal())
 		db.noteRefusal(io.EOF, 0)
 		require.Equal(t, 2, strings.Count(log.String(), "cannot open another connection"), "once for each warning")

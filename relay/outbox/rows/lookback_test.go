@@ -13,7 +13,7 @@ func TestLookbackFollowsItsBudget(t *testing.T) {
 	var l lookback
 	now := time.Now()
 	look := func(held time.Duration) (extra time.Duration) {
-		now = now.Add(maxLookbackInterval)
+		now = now.Add(lookbackPace.Max)
 		extra = min(now.Sub(l.below(now)), held) / slowdown
 		l.finished(recentScan, now, claim)
 		l.finished(lookbackScan, now, claim+extra)
@@ -22,7 +22,7 @@ func TestLookbackFollowsItsBudget(t *testing.T) {
 	l.finished(fullScan, now, time.Millisecond)
 	look(0)
 	require.Zero(t, l.below(now), "a claim that is slow by itself does not limit the depth")
-	for held := time.Duration(0); held < time.Hour; held += maxLookbackInterval {
+	for held := time.Duration(0); held < time.Hour; held += lookbackPace.Max {
 		require.Less(t, look(held), 2*lookbackBudget)
 		require.GreaterOrEqual(t, l.depth, slowdown*lookbackBudget/2)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 )
@@ -92,12 +93,6 @@ const (
 const (
 	recentDepth = 100 * time.Millisecond
 	minLookback = 5 * time.Second
-	// A lookback or full scan is followed by a pause of pauseFactor times its duration, so that each
-	// kind takes about a twentieth of the time. The intervals below bound that pause.
-	pauseFactor         = 20
-	maxLookbackInterval = 500 * time.Millisecond
-	minFullInterval     = 15 * time.Second
-	maxFullInterval     = 5 * time.Minute
 	// keyScanBackoff is the wait after a failed key scan.
 	keyScanBackoff = 2 * time.Minute
 	// expensiveScan is the duration at or above which a full scan counts as expensive. Claims by key
@@ -107,6 +102,13 @@ const (
 	// divides it by shrinkFactor.
 	fallbackDepth = time.Hour
 	shrinkFactor  = 8
+)
+
+// Full scans, lookback scans and the growth of the lookback each get a twentieth of the time.
+var (
+	fullScanPace = job.Pace{Factor: 20, Min: 15 * time.Second, Max: 5 * time.Minute}
+	lookbackPace = job.Pace{Factor: 20, Max: 500 * time.Millisecond}
+	growthPace   = job.Pace{Factor: 20}
 )
 
 // watermark is the low watermark of claims. While a snapshot is held, dead entries pile up at the
@@ -129,16 +131,16 @@ type watermark struct {
 // next is the range of an unordered claim.
 func (w *watermark) next(started time.Time) scanRange {
 	switch {
-	case w.dueTime.IsZero() || started.Sub(w.fullScanAt) >= max(minFullInterval, min(pauseFactor*w.fullScanCost, maxFullInterval)):
+	case w.dueTime.IsZero() || started.Sub(w.fullScanAt) >= fullScanPace.After(w.fullScanCost):
 		return fullScan
-	case !w.lastFailed && started.Sub(w.lookbackScanAt) >= min(pauseFactor*w.lookbackScanCost, maxLookbackInterval):
+	case !w.lastFailed && started.Sub(w.lookbackScanAt) >= lookbackPace.After(w.lookbackScanCost):
 		return lookbackScan
 	}
 	return recentScan
 }
 
 func (w *watermark) fullScanMustWait(started time.Time) bool {
-	return w.fullScanCost >= expensiveScan && started.Sub(w.fullScanAt) < min(pauseFactor*w.fullScanCost, maxFullInterval)
+	return w.fullScanCost >= expensiveScan && started.Sub(w.fullScanAt) < fullScanPace.After(w.fullScanCost)
 }
 
 // byPriority is the range of a claim by priority. That is a full scan, since an urgent row can have
@@ -301,7 +303,7 @@ func (l *lookback) finished(r scanRange, started time.Time, cost time.Duration) 
 		}
 	case extra > lookbackBudget:
 		l.depth /= 1 + extra/lookbackBudget // At least by half.
-		l.growAt = started.Add(pauseFactor * extra)
+		l.growAt = started.Add(growthPace.After(extra))
 	case extra <= lookbackBudget/2 && !started.Before(l.growAt):
 		l.depth = min(2*max(l.depth, minLookback), unlimited)
 	}
@@ -309,5 +311,5 @@ func (l *lookback) finished(r scanRange, started time.Time, cost time.Duration) 
 
 // failed resets the depth to its minimum, after a scan has timed out or has failed on a row.
 func (l *lookback) failed(started time.Time, cost time.Duration) {
-	*l = lookback{growAt: started.Add(pauseFactor * max(cost, expensiveScan))}
+	*l = lookback{growAt: started.Add(growthPace.After(max(cost, expensiveScan)))}
 }

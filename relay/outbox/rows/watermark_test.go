@@ -13,12 +13,12 @@ import (
 func TestDeepScanInterval(t *testing.T) {
 	begin := time.Now()
 	for cost, wait := range map[time.Duration]time.Duration{
-		time.Millisecond: pauseFactor * time.Millisecond, 10 * time.Millisecond: pauseFactor * 10 * time.Millisecond, time.Minute: maxLookbackInterval,
+		time.Millisecond: 20 * time.Millisecond, 10 * time.Millisecond: 200 * time.Millisecond, time.Minute: lookbackPace.Max,
 	} {
 		w := watermark{dueTime: begin, lookbackScanAt: begin, fullScanAt: begin, lookbackScanCost: cost}
 		require.Equal(t, recentScan, w.next(begin.Add(wait-time.Microsecond)), cost)
 		require.Equal(t, lookbackScan, w.next(begin.Add(wait)), cost)
-		require.Equal(t, fullScan, w.next(begin.Add(minFullInterval)), cost)
+		require.Equal(t, fullScan, w.next(begin.Add(fullScanPace.Min)), cost)
 	}
 	require.Equal(t, fullScan, (&watermark{}).next(begin), "nothing is known yet")
 }
@@ -26,7 +26,7 @@ func TestDeepScanInterval(t *testing.T) {
 func TestFullScanInterval(t *testing.T) {
 	begin := time.Now()
 	for cost, wait := range map[time.Duration]time.Duration{
-		time.Millisecond: minFullInterval, 2 * time.Second: pauseFactor * 2 * time.Second, time.Hour: maxFullInterval,
+		time.Millisecond: fullScanPace.Min, 2 * time.Second: 40 * time.Second, time.Hour: fullScanPace.Max,
 	} {
 		w := watermark{dueTime: begin, lookbackScanAt: begin, fullScanAt: begin, fullScanCost: cost}
 		require.NotEqual(t, fullScan, w.next(begin.Add(wait-time.Microsecond)), cost)
@@ -45,9 +45,9 @@ func TestScanRangeOfOrderedClaims(t *testing.T) {
 	require.Equal(t, fullScan, next(watermark{}, 0))
 	require.Equal(t, lookbackScan, next(watermark{congested: true}, time.Hour))
 	require.Equal(t, fullScan, next(watermark{fullScanCost: expensiveScan - 1}, 0))
-	require.Equal(t, lookbackScan, next(watermark{fullScanCost: expensiveScan}, pauseFactor*expensiveScan-1))
-	require.Equal(t, fullScan, next(watermark{fullScanCost: expensiveScan}, pauseFactor*expensiveScan))
-	require.Equal(t, fullScan, next(watermark{fullScanCost: time.Hour}, maxFullInterval))
+	require.Equal(t, lookbackScan, next(watermark{fullScanCost: expensiveScan}, 20*expensiveScan-1))
+	require.Equal(t, fullScan, next(watermark{fullScanCost: expensiveScan}, 20*expensiveScan))
+	require.Equal(t, fullScan, next(watermark{fullScanCost: time.Hour}, fullScanPace.Max))
 
 	w := watermark{dueTime: begin, congested: true, keyScanFailedAt: begin}
 	_, mayScanKeys := w.byKey(begin.Add(keyScanBackoff - 1))
@@ -102,12 +102,12 @@ func TestFailedScanShrinksTheNext(t *testing.T) {
 		giveUp()
 		require.Equal(t, fallbackDepth, now.Sub(w.dueTime))
 		for range 6 {
-			now = now.Add(2 * maxLookbackInterval)
+			now = now.Add(2 * lookbackPace.Max)
 			require.NotEqual(t, fullScan, look())
 			giveUp()
 		}
 		require.Less(t, now.Sub(w.dueTime), time.Second)
-		now = now.Add(maxFullInterval)
+		now = now.Add(fullScanPace.Max)
 		require.Equal(t, fullScan, look())
 		dueTime := w.dueTime
 		giveUp()

@@ -3,7 +3,7 @@ package shards
 import "time"
 
 // ComparisonWait is the time between two comparisons of the sequence.
-var ComparisonWait = comparisonWait
+var ComparisonWait = comparisonPace.After
 
 // ClaimsUntilWritersAreRead counts the claims between two reads of pg_locks, if each claim finds
 // that many rows.

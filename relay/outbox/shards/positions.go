@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -113,7 +114,7 @@ func (l *lagCost) exceedsRead() bool {
 func (c *connection) compareSequence(ctx context.Context) error {
 	started := time.Now()
 	behind, err := commitWith(ctx, c.begin(), pgx.RowTo[bool], "sequence_behind", listedArgs(c.cursor.View(), owner.All()))
-	c.nextComparison.reset(comparisonWait(time.Since(started)))
+	c.nextComparison.reset(comparisonPace.After(time.Since(started)))
 	switch {
 	case slices.Contains(behind, true):
 		return sqlstore.Config(c.store.config).SequenceBehind()
@@ -124,14 +125,8 @@ func (c *connection) compareSequence(ctx context.Context) error {
 	return nil
 }
 
-const (
-	minComparisonWait = 15 * time.Second
-	// maxComparisonWait keeps one very slow comparison from suspending the next ones for hours.
-	maxComparisonWait = 5 * time.Minute
-)
+const maxComparisonWait = 5 * time.Minute
 
-// comparisonWait limits comparisons to 0.5 % of the time. One can read all delayed and FAILED rows;
-// see sequence_behind.sql.
-func comparisonWait(took time.Duration) time.Duration {
-	return min(max(200*took, minComparisonWait), maxComparisonWait)
-}
+// comparisonPace spaces the comparisons, because one can read all delayed and FAILED rows; see
+// sequence_behind.sql.
+var comparisonPace = job.Pace{Factor: 200, Min: 15 * time.Second, Max: maxComparisonWait}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 )
@@ -21,14 +22,15 @@ const (
 	// rows. If the keys do not all fit, there is no listing, and scans of delayed and FAILED rows
 	// start at the beginning. They then step over fewer than deadRowsPerKey dead rows per key.
 	minListedKeys, deadRowsPerKey = 10_000, 10
-	// A complete listing also finds the keys that were not listed before. It reads two whole indexes,
-	// though it fetches no row below its position. It runs after the table has been updated. The next
-	// one waits listingPause times as long as this one took, but no longer than maxListingPause.
-	listingPause, maxListingPause = 100, 15 * time.Second
 	// completeListingEvery is how often a complete listing runs without any update. It finds the rows
 	// that were inserted as delayed or FAILED.
 	completeListingEvery = 5 * time.Minute
 )
+
+// completeListingPace spaces the complete listings, which run after the table has been updated and
+// also find the keys that were not listed before. Each reads two whole indexes, though it fetches
+// no row below its position.
+var completeListingPace = job.Pace{Factor: 100, Max: 15 * time.Second}
 
 // followDelayedRows lists the keys of delayed and FAILED rows while their indexes hold many dead
 // rows. Otherwise it discards the listing, and scans start at the beginning.
@@ -70,7 +72,7 @@ func (c *connection) listDelayedKeys(ctx context.Context, state surveyState) err
 	begun := time.Now()
 	heads, err := commitWith(ctx, c.begin(), pgx.RowToStructByName[cursor.Head], "delayed_heads", args)
 	if isComplete {
-		c.survey.nextComplete.reset(min(listingPause*time.Since(begun), maxListingPause))
+		c.survey.nextComplete.reset(completeListingPace.After(time.Since(begun)))
 	}
 	if err != nil {
 		return err

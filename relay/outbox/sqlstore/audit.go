@@ -10,17 +10,16 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 )
 
-const (
-	// A scan from the start of an index is followed by a pause of rescanPause times its duration, so
-	// that such scans take a hundredth of the time. They are slow while an old snapshot keeps dead
-	// rows, because they step over each of them.
-	rescanPause = 100
-	// After a statement timeout, probes leave the table's rows alone for a while, and read only the
-	// catalog. That pause doubles with each timeout.
-	firstTimeoutPause, maxTimeoutPause = 15 * time.Second, 8 * time.Minute
-)
+// rescanPace spaces the scans from the start of an index. They are slow while an old snapshot keeps
+// dead rows, because they step over each of them.
+var rescanPace = job.Pace{Factor: 100}
+
+// After a statement timeout, probes leave the table's rows alone for a while, and read only the
+// catalog. That pause doubles with each timeout.
+const firstTimeoutPause, maxTimeoutPause = 15 * time.Second, 8 * time.Minute
 
 // Prober runs and paces the probes of the audit. It is not safe for concurrent use.
 type Prober struct {
@@ -53,7 +52,7 @@ func (p *Prober) Look(ctx context.Context, queueHeads HeadsQuery) (snapshot even
 	})
 	timedOut := read && isStatementTimeout(err)
 	if read && rescan && (err == nil || timedOut) {
-		p.rescanAt = began.Add(rescanPause * time.Since(began))
+		p.rescanAt = began.Add(rescanPace.After(time.Since(began)))
 	}
 	switch {
 	case timedOut:

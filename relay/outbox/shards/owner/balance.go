@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/relayfleet/relayfleet/relay/job"
 )
 
 const (
@@ -30,12 +32,12 @@ const (
 	// While shards change hands, their events wait for the next balance, so balances follow each other
 	// quickly. They do so only for quickHandoverFor: a handover that takes longer is waiting for a
 	// slow batch or a frozen relay.
-	handoverBalanceEvery, quickHandoverFor = 10 * time.Millisecond, 2 * time.Second
-	// During a handover, the pause after a balance is at least handoverPauseFactor times as long as
-	// the balance took, up to idleBalanceEvery, because reading pg_locks can be slow.
-	handoverPauseFactor = 3
-	heartbeatsPerLease  = 8
+	quickHandoverFor   = 2 * time.Second
+	heartbeatsPerLease = 8
 )
+
+// handoverPace spaces the quick balances of a handover, because reading pg_locks can be slow.
+var handoverPace = job.Pace{Factor: 3, Min: 10 * time.Millisecond, Max: idleBalanceEvery}
 
 // division is how the shards were divided when pg_locks was last read.
 type division struct {
@@ -70,7 +72,7 @@ func (s *Session) planBalance(began time.Time, seen signs) {
 	wait := idleBalanceEvery
 	switch {
 	case time.Since(d.handoverSince) < quickHandoverFor:
-		wait = min(max(handoverBalanceEvery, handoverPauseFactor*time.Since(began)), idleBalanceEvery)
+		wait = handoverPace.After(time.Since(began))
 		defer s.config.Hurried()
 	case owned == Count && s.Role() == Solo && !seen.IsAsked:
 		wait = soloBalanceEvery
