@@ -220,7 +220,6 @@ func (c *connection) checkPositions(ctx context.Context, claim *claim) error {
 	if !c.cursor.Accept(claim.view, highest) {
 		return errRescan
 	}
-	c.lagCost.scanned(c.cursor.View().WatermarkLag())
 	return nil
 }
 

@@ -41,7 +41,7 @@
 //
 // Four jobs run beside the batches (Store.Run). Balance sends heartbeats, and takes or gives up
 // shards. followTableByNeed finds due retries, tries again to remove the rows in pendingRemoval,
-// and raises the low watermark when that is worth its cost (positions.go). FindLowRows searches for
+// and raises the low watermark within a share of the time (positions.go). FindLowRows searches for
 // queued and delayed rows below the scan positions (search.go). TakeBackCrashes corrects the crash
 // table after batches that the relay has survived (crashes.go).
 //

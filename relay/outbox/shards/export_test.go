@@ -1,20 +1,12 @@
 package shards
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // ComparisonWait is the time between two comparisons of the sequence.
 var ComparisonWait = comparisonPace.After
-
-// ClaimsUntilWritersAreRead counts the claims between two reads of pg_locks, if each claim finds
-// that many rows.
-func ClaimsUntilWritersAreRead(lastRead time.Duration, rows uint64) (claims uint64) {
-	var cost lagCost
-	for cost.read(lastRead); !cost.exceedsRead(); {
-		claims++
-		cost.scanned(claims * rows)
-	}
-	return claims
-}
 
 // Elapse brings the periodic work of claims nearer, as if the relay had waited.
 func (s *Store) Elapse(d time.Duration) {
@@ -54,12 +46,13 @@ func (s *Store) SetMinListedKeys(keys int) { s.minListedKeys = keys }
 // KnowsDeadDelayedRows says whether scans of delayed and FAILED rows keep positions.
 func (s *Store) KnowsDeadDelayedRows() bool { return s.deadDelayedRows.exist() }
 
-// AreWritersDue says whether the lag of the watermark is worth a read of pg_locks that takes 1 ms.
-func (s *Store) AreWritersDue(lag uint64) bool {
-	cost := &s.session.Load().lagCost
-	cost.read(time.Millisecond)
-	cost.scanned(lag)
-	return cost.exceedsRead()
+// TickAfterRead runs the tick that follows a read of pg_locks of the given duration, and says
+// whether the watermark has caught up.
+func (s *Store) TickAfterRead(ctx context.Context, took time.Duration) (hasCaughtUp bool, err error) {
+	session := s.session.Load()
+	session.nextWriters.reset(writersPace.After(took) - tick)
+	err = s.followTableByNeed(ctx)
+	return !session.cursor.View().WatermarkIsBehind(), err
 }
 
 // AllowCompleteListing ends the pause after the last one, which depends on the speed of the

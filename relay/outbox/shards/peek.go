@@ -38,8 +38,5 @@ func (s *Store) IsDrained() bool {
 	if session == nil {
 		return false
 	}
-	if session.cursor.View().WatermarkIsBehind() {
-		session.lagCost.missedPeek()
-	}
 	return session.planner.isDrained()
 }

@@ -3,7 +3,6 @@ package shards
 import (
 	"context"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -17,6 +16,15 @@ import (
 
 // This file reads from PostgreSQL what package cursor needs to keep the scan positions right: which
 // writers are open, and whether the sequence has been set back.
+
+// writersPace spaces the periodic reads of pg_locks. A normal read fits into every tick, which
+// matters because peeks replace claims only once the watermark has caught up. But a read takes
+// 60 ms while other sessions hold 50,000 locks.
+var writersPace = job.Pace{Factor: 20, Max: 5 * time.Second}
+
+// The watermark can pass an open writer that has no XID, but every claim must then read pg_locks.
+// If that takes longer than affordableRead, claims rather step over up to affordableLag dead rows.
+const affordableRead, affordableLag = 10 * time.Millisecond, 100_000
 
 // advanceWatermark reads the open writers from pg_locks, and raises the low watermark as far as
 // they allow.
@@ -32,8 +40,9 @@ func (s *Store) advanceWatermark(ctx context.Context, session *session) error {
 		open, err := commitWith(ctx, c.begin(), pgx.RowToStructByName[cursor.Writer], "writers", nil)
 		if err == nil {
 			took := time.Since(begun)
-			c.cursor.AdvanceWatermark(before, open, time.Now(), took-affordableRead <= costOfLag(before.WatermarkLag()))
-			c.lagCost.read(took)
+			passWithoutXID := took <= affordableRead || before.WatermarkLag() > affordableLag
+			c.cursor.AdvanceWatermark(before, open, time.Now(), passWithoutXID)
+			c.nextWriters.reset(writersPace.After(took))
 		}
 		return err
 	})
@@ -46,64 +55,6 @@ func (tx *transaction) queueWriters(planned *cursor.View, listed *[]cursor.Write
 	if planned.HasLongWriterWithoutXID() {
 		queueAll(tx, listed, pgx.RowToStructByName[cursor.Writer], "writers", nil)
 	}
-}
-
-// lagCost decides when to read pg_locks to raise the watermark. A read can be expensive: it takes
-// 60 ms while other sessions hold 50,000 locks. But while the watermark lags, claims waste time on
-// dead rows. lagCost adds up an estimate of that time, and asks for a read once the sum reaches the
-// duration of the last read.
-type lagCost struct {
-	wasted, lastRead atomic.Int64
-	// hasOldSnapshot is from the last survey.
-	hasOldSnapshot atomic.Bool
-}
-
-// oldSnapshotAge is the age, in transactions, above which a snapshot counts as old. Ordinary
-// statements end before their snapshot reaches it.
-const oldSnapshotAge = 300
-
-// Estimates of the database's time.
-const (
-	deadRowCost = 30 * time.Nanosecond
-	// keptRowFactor multiplies deadRowCost while an old snapshot is open, because every scan then
-	// fetches a page for each dead row.
-	keptRowFactor = 20
-	// emptyScanCost is what a peek at the sequence saves, compared with a claim that finds nothing.
-	emptyScanCost = 200 * time.Microsecond
-	minReadCost   = time.Millisecond
-	// maxReadCost caps the remembered duration of a read, so that one very slow read does not stop the
-	// watermark for long.
-	maxReadCost = 100 * time.Millisecond
-	// The watermark can pass an open writer that has no XID, but every claim must then read pg_locks.
-	// The relay accepts that only if one such read takes at most affordableRead longer than the time
-	// that the higher watermark saves a claim.
-	affordableRead = 10 * time.Millisecond
-)
-
-func costOfLag(lag uint64) time.Duration {
-	return time.Duration(min(lag, uint64(maxReadCost/deadRowCost)+1)) * deadRowCost //nolint:gosec // It is small.
-}
-
-// scanned notes a claim whose scans may have stepped over lag dead rows.
-func (l *lagCost) scanned(lag uint64) {
-	cost := costOfLag(lag)
-	if l.hasOldSnapshot.Load() {
-		cost *= keptRowFactor
-	}
-	l.wasted.Add(int64(cost))
-}
-
-// missedPeek adds the cost of a claim to the wasted time. It is called for a claim that a peek at
-// the sequence might have replaced, had the watermark not lagged behind.
-func (l *lagCost) missedPeek() { l.wasted.Add(int64(emptyScanCost)) }
-
-func (l *lagCost) read(took time.Duration) {
-	l.wasted.Store(0)
-	l.lastRead.Store(int64(min(took, maxReadCost)))
-}
-
-func (l *lagCost) exceedsRead() bool {
-	return l.wasted.Load() >= max(l.lastRead.Load(), int64(minReadCost))
 }
 
 // compareSequence returns an error if an unpublished row has a number above the sequence's

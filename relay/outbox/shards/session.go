@@ -36,7 +36,8 @@ type session struct {
 	// readingWriters serialises the reads of pg_locks, because the cursor must get their results in
 	// the order in which they were read.
 	readingWriters sync.Mutex
-	lagCost        lagCost
+	// nextWriters is when followTableByNeed may read pg_locks again.
+	nextWriters timer
 	// nextComparison is when a claim compares the sequence with all unpublished rows again.
 	nextComparison timer
 	// ctidPause runs after settle_sent.sql has failed or missed rows. Until it expires, settles find

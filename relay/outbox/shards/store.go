@@ -208,7 +208,7 @@ func (s *Store) followTable(ctx context.Context, atAnyCost bool) (err error) {
 		return nil
 	}
 	s.signalJournal(session)
-	if atAnyCost || session.lagCost.exceedsRead() {
+	if atAnyCost || session.nextWriters.hasExpired() {
 		err = s.advanceWatermark(ctx, session)
 	}
 	return s.HandleError("follow the table", errors.Join(err, s.findRetries(ctx, session), s.removePending(ctx, session)))

@@ -47,7 +47,6 @@ type surveyState struct {
 	SequencePosition            *int64
 	OpenWriters                 []uint32
 	DeadRows, Updates, Replayed int64
-	SnapshotAge                 int64
 }
 
 // watchingSession returns the session for work that only reads the table: the live session, or else
@@ -122,7 +121,6 @@ func (s *Store) followWriters(ctx context.Context, session *session) (surveyStat
 	if err != nil {
 		return state, err
 	}
-	session.lagCost.hasOldSnapshot.Store(state.SnapshotAge > oldSnapshotAge)
 	if session.cursor.RewindForEndedWriters(before, state.OpenWriters, writers) {
 		s.signal()
 	}

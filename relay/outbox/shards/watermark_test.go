@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -194,20 +193,14 @@ func TestShardThatTimesOutGoesBehindAllOthers(t *testing.T) {
 	require.Contains(t, r.Publish(r.Claim()), "b1")
 }
 
-func TestWritersAreReadSoonerUnderAnOldSnapshot(t *testing.T) {
+func TestWatermarkRisesAtEachTickUnlessLocksAreSlowToRead(t *testing.T) {
 	q := newQueue(t)
 	r := q.idleRelay()
-	require.False(t, r.store.AreWritersDue(2000))
-	q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT")
-	for range 400 {
-		q.Exec("SELECT pg_current_xact_id()")
+	for took, want := range map[time.Duration]bool{10 * time.Millisecond: true, 60 * time.Millisecond: false} {
+		q.Insert("a1")
+		require.Equal(t, []string{"a1"}, r.Publish(r.Claim()))
+		hasCaughtUp, err := r.store.TickAfterRead(t.Context(), took)
+		require.NoError(t, err)
+		require.Equal(t, want, hasCaughtUp, "after a read of %v", took)
 	}
-	r.Backlog()
-	require.True(t, r.store.AreWritersDue(2000))
-}
-
-func TestWritersAreReadOnlyForManyDeadRows(t *testing.T) {
-	require.Greater(t, shards.ClaimsUntilWritersAreRead(time.Millisecond, 5), uint64(100))
-	require.Greater(t, shards.ClaimsUntilWritersAreRead(60*time.Millisecond, 5), uint64(500))
-	require.Less(t, shards.ClaimsUntilWritersAreRead(time.Hour, 2000), uint64(100))
 }

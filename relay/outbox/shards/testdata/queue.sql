@@ -777,16 +777,12 @@ WHERE o.ctid = ANY (@tids::tid[]) AND convert_to(concat(o."id", ' ', o."event_id
   AND (o."failed_at" IS NULL AND o."sent_at" IS NULL) IS TRUE;
 
 -- Begins each survey. It reads no row of the table: only the sequence, the snapshot and statistics.
--- snapshot_age counts the transactions since the oldest snapshot of this database, or of a standby
--- with feedback.
 /* relayfleet:survey_state */
 SELECT LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)) AS sequence_position,
        ARRAY(SELECT w FROM unnest(@long_writers::xid[]) AS w
              WHERE age(w) <= age(pg_snapshot_xmax(pg_current_snapshot())::xid)
                 OR w = ANY (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))) AS open_writers,
        (SELECT sum(pg_stat_get_dead_tuples(t))::int8 FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) AS dead_rows,
-       (SELECT COALESCE(max(age(a.backend_xmin)), 0)::int8 FROM pg_stat_activity AS a
-        WHERE a.usesysid IS NOT NULL AND COALESCE(a.datname = current_database(), true)) AS snapshot_age,
        (SELECT sum(pg_stat_get_tuples_updated(t))::int8 FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) AS updates,
        0::int8 AS replayed;
 
