@@ -147,11 +147,6 @@ var shardMutations = []mutation{
 		test{shards, "TestComparisonOfTheSequenceDoesNotStepOverDeadRows"},
 	},
 	{
-		"a watermark that rises over the same dead rows again",
-		overlay.Change{File: shards + "/survey.go", Old: `before.Highest() > known.number`, New: `known.number = max(0, before.Highest()); false`},
-		test{shards, "TestDeadRowsWithHighNumbersHideLowerOnesOnlyOnce"},
-	},
-	{
 		"a retry that passes a requeued row after a takeover",
 		overlay.Change{File: shards + "/retries.go", Old: `c.cursor.Rescan(shard.Shard)`},
 		test{shards, "TestRowThatTheUserQueuesAgainPrecedesItsBlockedRowsAfterATakeover"},

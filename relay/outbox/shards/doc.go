@@ -52,7 +52,9 @@
 // scan starts at a position of the cursor, or covers a limited range of numbers. Claims advance the
 // positions of the relay's own shards. The survey (survey.go) advances all others before each
 // backlog sample and each probe of the audit. A replay can turn a row below those positions into a
-// delayed row; shared_positions.sql shows how a lookup by key notices that.
+// delayed row; shared_positions.sql shows how a lookup by key notices that. If the relay does not
+// read the sequence, positions rise only as far as the rows that it has seen, and each scan steps
+// over the dead rows above them.
 //
 // On a partitioned table the statements skip the empty partitions. sqlstore.Partitions says why
 // that hides no row.

@@ -34,10 +34,9 @@ func TestSamplesDoNotStepOverDeadRowsThatTheRelayHasNeverSeen(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			requireNoGrowth(t, 1200, func(q *queue, dead int) int {
-				q.StoreConfig.Order = sqlstore.Order{}
 				watcher := q.relay()
 				q.Exec("INSERT INTO outbox (id) OVERRIDING SYSTEM VALUE SELECT "+id+" FROM generate_series(1, $1::int) AS n", dead)
-				q.Exec("DELETE FROM outbox")
+				q.Exec("SELECT setval('outbox_id_seq', max(id)) FROM outbox; DELETE FROM outbox")
 				require.Zero(t, watcher.eligible(t))
 				buffers := q.measure(func() { watcher.eligible(t) }).Buffers
 				q.Exec("INSERT INTO outbox (id) OVERRIDING SYSTEM VALUE SELECT "+id+" FROM CAST($1 AS int) AS n", dead+1)

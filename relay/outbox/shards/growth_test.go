@@ -109,22 +109,6 @@ func TestSamplesListMoreKeysRatherThanStepOverDeadRows(t *testing.T) {
 	})
 }
 
-func TestDeadRowsWithHighNumbersHideLowerOnesOnlyOnce(t *testing.T) {
-	t.Parallel()
-	q := newQueue(t)
-	q.StoreConfig.Order = sqlstore.Order{}
-	r := q.idleRelay()
-	q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT")
-	q.Exec("INSERT INTO outbox (id) OVERRIDING SYSTEM VALUE SELECT generate_series(1000, 3000); DELETE FROM outbox")
-	r.Backlog()
-	q.Insert("a1")
-	r.Await("a1")
-	r.Backlog()
-	r.Backlog()
-	q.Insert("a2")
-	require.Equal(t, "a2", r.Drain())
-}
-
 func TestComparisonOfTheSequenceDoesNotStepOverDeadRows(t *testing.T) {
 	t.Parallel()
 	requireNoGrowth(t, 400, func(q *queue, dead int) int {

@@ -120,7 +120,7 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("unreadable_find", true, "shards", "due"), use("unreadable_convert", true), use("unreadable_fail", true),
 		use("survey_state", true), use("search_begin", true), use("search", true, "shards"), use("search_head", true, "shards"),
 		use("search_retries", true, "due"),
-		use("search_dead", !hasPosition, "shards"), use("delayed_heads", true, "delayed", "halted"), use("delayed_dead", true, "delayed", "halted"),
+		use("delayed_heads", true, "delayed", "halted"), use("delayed_dead", true, "delayed", "halted"),
 		use("backlog_begin", true), use("backlog", true, "shards", "due", "failed", "delayed", "halted"), use("backlog_capacity", true),
 		use("backlog_blockers", c.Order.ByKey && c.Order.Halt, "due", "halted", "failed", "delayed"),
 		use("backlog_estimate", true), use("backlog_recount", true, "shards", "due", "delayed"),

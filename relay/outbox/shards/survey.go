@@ -34,12 +34,6 @@ type survey struct {
 	// lastScannedKey is the key after which scanFurtherKeys continues. If it is nil, the scan starts
 	// at the first key.
 	lastScannedKey atomic.Pointer[int64]
-	// known is the highest number that followDeadNumbers has ever known to be drawn. Unlike the
-	// cursor's highest number, it never falls within one epoch of the cursor.
-	known struct {
-		number int64
-		epoch  int
-	}
 }
 
 // surveyState is the result of survey_state.sql.
@@ -125,70 +119,16 @@ func (s *Store) followWriters(ctx context.Context, session *session) (surveyStat
 		s.signal()
 	}
 	switch position := state.SequencePosition; {
-	case position == nil:
-		err = ignoreOverload(s.followDeadNumbers(ctx, session))
+	case position == nil: // The watermark follows the rows that claims and samples see.
 	case *position < before.Highest(): // The sequence has been set back.
 		session.cursor.Forget()
 	default:
 		session.cursor.NoteDrawn(before, *position)
 	}
-	if err == nil && session.cursor.View().WatermarkLag() > toleratedLag {
+	if session.cursor.View().WatermarkLag() > toleratedLag {
 		err = s.awaitWatermark(ctx, session)
 	}
 	return state, err
-}
-
-// followDeadNumbers estimates the highest drawn number if the sequence cannot be read. The relay
-// may never see a row, because other relays publish them all between its samples. But many dead
-// rows above a number show that this number has been drawn, and a binary search finds the highest
-// such number.
-//
-// The search starts at survey.known, so the same dead rows raise the estimate only once. New rows
-// can have lower numbers than the dead ones, and would otherwise be skipped again each time that
-// the watermark has been lowered for them.
-func (s *Store) followDeadNumbers(ctx context.Context, session *session) error {
-	const minStep, maxStep = 1 << 9, 1 << 62
-	before, known := session.cursor.View(), &session.survey.known
-	if known.epoch != before.Epoch() {
-		known.number, known.epoch = 0, before.Epoch()
-	}
-	if before.Highest() > known.number {
-		known.number = before.Highest()
-		return nil
-	}
-	// An index scan marks the dead entries that no snapshot needs, and later scans skip them. So only
-	// a second scan shows whether the dead rows remain a cost.
-	for range 2 {
-		if has, err := s.hasDeadRowsAbove(ctx, session, known.number, minStep); !has {
-			return err
-		}
-	}
-	for step := int64(maxStep); step >= minStep; step /= 2 {
-		has, err := s.hasDeadRowsAbove(ctx, session, known.number, step)
-		if err != nil {
-			return err
-		}
-		if has {
-			known.number += step
-			session.cursor.NoteDrawn(before, known.number)
-		}
-	}
-	return nil
-}
-
-// hasDeadRowsAbove says whether more than toleratedLag dead rows have a number of at least
-// number+step.
-func (s *Store) hasDeadRowsAbove(ctx context.Context, session *session, number, step int64) (has bool, err error) {
-	if number > cursor.End-step {
-		return false, nil
-	}
-	err = s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
-		args := pgx.NamedArgs{"first": number + step, "pending_removal": []int64{}}
-		dead, err := commitWith(ctx, c.begin(), pgx.RowTo[int64], "search_dead", args)
-		has = len(dead) == 1 && dead[0] > toleratedLag
-		return err
-	})
-	return has, err
 }
 
 // maxSparseRanges is the number of consecutive cheap ranges after which followQueuedRows stops

@@ -256,6 +256,9 @@ func UnverifiedSequence(f facts.Facts) []Finding {
 		found.Message = "the numbers that order events are computed from sequence " + sequence.Name + ", so relays cannot tell whether it is behind"
 	case sequence.Name != "" && !sequence.Readable:
 		found.Message = "the role may not read sequence " + sequence.Name + ": if it is behind, as after a restore, the order of keys breaks unnoticed"
+		if f.Mapping.ByShard() {
+			found.Message += "; the relays' work may also grow with dead rows"
+		}
 		found.Advice, found.Statements = "grant it", []string{ddl.GrantSequence(f.Table, sequence, f.Server.Role)}
 	case sequence.Increment > 1:
 		found.Message = "sequence " + sequence.Name + " has an increment above 1: an application that takes ids in blocks, as Hibernate does, breaks the order of keys"
