@@ -11,6 +11,7 @@ import (
 )
 
 // This file lets the claims and the survey of a new session share one pass over the dead rows.
+// In TestBadDays, a start of two relays costs 2 passes with it, and 9 to 13 without.
 
 // manyDeadRows is more dead rows than accumulate between two runs of autovacuum with the settings
 // of the default DDL.
