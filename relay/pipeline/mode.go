@@ -88,7 +88,7 @@ func (shardMode) outageLooksLikePoison() bool { return true }
 // shardBatchWait trades latency under load for the database's CPU. A batch costs the database about
 // as much for ten commits as for one. And the previous batch is usually published after this time,
 // so its settle can share the round trip of the claim.
-const shardBatchWait = 7 * time.Millisecond
+const shardBatchWait = 8 * time.Millisecond
 
 func (m shardMode) polling() polling {
 	return polling{batchWait: shardBatchWait, changed: m.store.Changed(), isSpare: !m.store.HasShards(), isDrained: m.store.IsDrained()}

@@ -137,7 +137,7 @@ func TestCommitWaitsATwentiethOfTheSilenceBeforeIt(t *testing.T) {
 			waits, _, claims := s.take()
 			require.Len(t, waits, commits)
 			const afterIdleness = 15
-			require.LessOrEqual(t, slices.Max(waits[afterIdleness:]), min(max(gap/peeksPerSilence, shortestPoll), longestPoll)+commitWait, gap)
+			require.LessOrEqual(t, slices.Max(waits[afterIdleness:]), min(max(gap/peeksPerSilence, shortestPeek), longestPoll)+commitWait, gap)
 			require.LessOrEqual(t, claims, commits+commits*idleClaims(gap))
 		})
 	}
@@ -153,7 +153,7 @@ func TestInsertsIntoOtherShardsKeepARelayPrompt(t *testing.T) {
 		}
 		waits, _, _ := s.take()
 		require.Len(t, waits, 10)
-		require.LessOrEqual(t, slices.Max(waits), shortestPoll+commitWait)
+		require.LessOrEqual(t, slices.Max(waits), shortestPeek+commitWait)
 	})
 }
 

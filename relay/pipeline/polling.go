@@ -13,12 +13,15 @@ import (
 // sequence, which moves with every insert, and costs a fraction of a claim.
 
 const (
-	// shortestPoll and longestPoll bound the wait before a poll or a peek. The longest is one tick, so
-	// an idle relay wakes only once for its poll and its background jobs.
+	// shortestPoll and longestPoll bound the wait before a poll. The longest is one tick, so that an
+	// idle relay wakes only once for its poll and its background jobs.
 	shortestPoll, longestPoll = 3 * time.Millisecond, event.Tick
 	// peeksPerSilence makes the wait before a peek a fraction of the time since the last insert. A
 	// busy table is therefore watched closely, and an idle one once per tick.
 	peeksPerSilence = 20
+	// shortestPeek trades latency for the database's CPU: at 20 commits a second, most round trips are
+	// peeks.
+	shortestPeek = 5 * time.Millisecond
 	// commitWait is the time between a peek that has seen an insert and the claim.
 	commitWait = 2 * time.Millisecond
 )
@@ -68,7 +71,7 @@ func nextStep(s situation) (sleep time.Duration, then step) {
 		return untilIdleClaim, claim
 	}
 
-	untilPoll, untilPeek := s.pollInterval-s.sinceClaim, max(s.sinceInsert/peeksPerSilence, shortestPoll)
+	untilPoll, untilPeek := s.pollInterval-s.sinceClaim, max(s.sinceInsert/peeksPerSilence, shortestPeek)
 	if s.pollInterval >= longestPoll {
 		untilPoll = min(untilPoll, s.untilTick)
 	}

@@ -36,13 +36,13 @@ var budgets = []budget{
 	},
 	{
 		name: "shards at least once", preset: settings.PresetQueue, delivery: settings.AtLeastOnce, events: 40_000,
-		buffers: 3.2, allocations: 4.1, statements: 8, roundTrips: 2, brokerRequests: 1,
-		statementsInARow: 6, roundTripsInARow: 1,
+		buffers: 3.2, allocations: 4.1, statements: 7, roundTrips: 2, brokerRequests: 1,
+		statementsInARow: 5, roundTripsInARow: 1,
 	},
 	{
 		name: "shards exactly once", preset: settings.PresetQueue, delivery: settings.ExactlyOnce, events: 40_000,
-		buffers: 3.4, allocations: 4.3, statements: 11, roundTrips: 3, brokerRequests: 1,
-		statementsInARow: 9, roundTripsInARow: 2,
+		buffers: 3.4, allocations: 4.3, statements: 10, roundTrips: 3, brokerRequests: 1,
+		statementsInARow: 8, roundTripsInARow: 2,
 	},
 }
 

@@ -51,8 +51,8 @@ SELECT (CASE WHEN pg_try_advisory_xact_lock_shared(@session_key::int4, @session_
 
 -- The version of the table's definition: its OID, the catalog rows of its columns, its valid
 -- indexes and its sequence. While row security applies to the role, the policies that bind the role
--- belong to it too. It runs last in each transaction, under a lock that excludes ALTER TABLE. On an
--- unexpected version the cast fails and rolls back.
+-- belong to it too. It follows a transaction's statements on the table, whose lock excludes ALTER
+-- TABLE. On an unexpected version the cast fails and rolls back.
 /* relayfleet:version */
 SELECT v.version,
        (CASE WHEN @expected::text = ANY (ARRAY['', v.version]) THEN '0'
@@ -189,6 +189,7 @@ WHERE e.follows AND e.number < k.below;
 -- error from a server that has become a standby.
 -- With @has_dead_rows it assumes that there are blocking rows, because looking for them would step
 -- over the dead rows.
+-- It includes the check of version.sql, so it rolls back if the table has changed.
 /* relayfleet:claim_state */
 SELECT statement_timestamp() AS now, current_setting('transaction_read_only')::bool AS read_only,
        CASE WHEN @has_dead_rows::bool THEN true ELSE EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL) END AS has_delayed,
@@ -196,7 +197,29 @@ SELECT statement_timestamp() AS now, current_setting('transaction_read_only')::b
        LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)) AS sequence_position,
        ARRAY(SELECT w FROM unnest(@long_writers::xid[]) AS w
              WHERE age(w) <= age(pg_snapshot_xmax(pg_current_snapshot())::xid)
-                OR w = ANY (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))) AS open_writers;
+                OR w = ANY (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))) AS open_writers,
+       checked.assertion
+FROM (
+SELECT v.version,
+       (CASE WHEN @expected::text = ANY (ARRAY['', v.version]) THEN '0'
+             ELSE 'relayfleet rolls back on purpose: the table has changed, and the relay reads its definition again' END)::int4 AS assertion
+FROM (
+    SELECT concat_ws(' ', t::oid,
+        pg_relation_filenode(t),
+        ARRAY(SELECT a.xmin FROM pg_attribute AS a
+              WHERE a.attrelid = t AND a.attnum > 0 ORDER BY a.attnum),
+        (SELECT sum(i.indexrelid::int8) FROM pg_index AS i
+         WHERE i.indrelid = t AND i.indisvalid),
+        (SELECT s.xmin FROM pg_sequence AS s WHERE s.seqrelid = '1'),
+        (SELECT c.xmin FROM pg_class AS c WHERE c.oid = '1'),
+        CASE WHEN row_security_active(t) THEN ARRAY(
+            SELECT p.xmin FROM pg_policy AS p
+            WHERE p.polrelid = t AND true = ANY (SELECT r = 0 OR pg_has_role(r, 'USAGE') FROM (SELECT unnest(p.polroles)) AS bound (r))
+            ORDER BY p.polname) END) AS version
+    FROM to_regclass('"public"."outbox"') AS t
+    OFFSET 0
+) AS v
+) AS checked;
 
 -- Reads the content of claimed rows that the claim has left out. OFFSET 0 makes PostgreSQL convert
 -- each value only once.
@@ -1286,6 +1309,11 @@ SELECT row_security_active('"public"."outbox"'::regclass::oid)
                 OR EXISTS (SELECT FROM policy WHERE NOT permissive AND NOT shows_all)) AS rows_hidden,
        ARRAY(SELECT n::int8 FROM generate_series(0, 31) AS n
              WHERE pg_try_advisory_xact_lock_shared(@shard_key::int4, n)) AS free_shards;
+
+-- Tells a waiting relay whether the sequence has moved. One read is enough here, unlike in
+-- sequence_position.sql, because a read can be too high only while the sequence moves.
+/* relayfleet:peek */
+SELECT s.last_value - (NOT s.is_called)::int4 AS position FROM public.outbox_id_seq AS s;
 
 -- The sequences that fill a column: that of its identity or default, in the table and in each
 -- partition, and those that are only OWNED BY it, from which a trigger or the application draws.
