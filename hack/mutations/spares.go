@@ -95,7 +95,7 @@ var spareMutations = []mutation{
 	},
 	{
 		"a relay that blames the trigger right after a takeover",
-		overlay.Change{File: pipeline + "/waiter.go", Old: ` && now.Sub(m.since) >= minMissingFor`},
+		overlay.Change{File: pipeline + "/waiter.go", Old: ` && m.last.Sub(m.first) >= minMissingFor`},
 		test{pipeline, "TestRelayThatTakesShardsPollsAndBlamesNoTrigger"},
 	},
 }

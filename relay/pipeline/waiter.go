@@ -114,10 +114,12 @@ func (w *waiter) claimed(b event.Batch, wasAnnounced bool) {
 	mayTakeOver := wasAnnounced && w.isNotified()
 	w.pollInterval = nextPollInterval(w.pollInterval, len(b.Events) > 0, b.More || awaitsCommit || mayTakeOver)
 
+	// This claim may have outrun the notification of its rows, so it does not count for a warning yet.
+	w.warnOfMissingNotifications()
 	isNew := func(e event.Event) bool { return e.Attempts <= 1 }
-	hasNewRows := b.Reclaimed == 0 && slices.ContainsFunc(b.Events, isNew)
-	if hasNewRows && !wasAnnounced && w.isListening() {
-		w.notificationMissed(time.Now())
+	hasUnannouncedRows := !wasAnnounced && b.Reclaimed == 0 && slices.ContainsFunc(b.Events, isNew)
+	if hasUnannouncedRows && w.isListening() && time.Now().After(w.mode.polling().pollUntil) {
+		w.missing.add(time.Now())
 	}
 }
 
@@ -139,21 +141,25 @@ const (
 
 // missingNotifications describes the claims since the last notification that have found new rows.
 type missingNotifications struct {
-	count      int
-	since      time.Time
-	isReported bool
-	reportedAt time.Time
+	count       int
+	first, last time.Time
+	isReported  bool
+	reportedAt  time.Time
 }
 
-func (w *waiter) notificationMissed(now time.Time) {
-	m := &w.missing
+func (m *missingNotifications) add(now time.Time) {
 	if m.count == 0 {
-		m.since = now
+		m.first = now
 	}
 	m.count++
-	isLasting := m.count >= maxMissedNotifies && now.Sub(m.since) >= minMissingFor
-	if isLasting && !m.isReported && now.Sub(m.reportedAt) > reportMissingEvery {
-		m.isReported, m.reportedAt = true, now
+	m.last = now
+}
+
+func (w *waiter) warnOfMissingNotifications() {
+	m := &w.missing
+	isLasting := m.count >= maxMissedNotifies && m.last.Sub(m.first) >= minMissingFor
+	if isLasting && !m.isReported && m.last.Sub(m.reportedAt) > reportMissingEvery {
+		m.isReported, m.reportedAt = true, m.last
 		w.observe(NotifyTriggerChanged{Working: false})
 	}
 }

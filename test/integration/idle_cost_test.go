@@ -50,8 +50,8 @@ func TestWorkFollowsEventsNotTime(t *testing.T) {
 	require.Eventually(t, func() bool { return f.relaySessions() == 3 }, 4*soon, often, "spare connections are closed")
 
 	// A busy machine can make the relay open and prepare another connection, so the best of some
-	// periods counts.
-	const period, idleRate = 5 * time.Second, 3
+	// periods counts. Four round trips a second look for the rows of silent writers.
+	const period, idleRate = 5 * time.Second, 7
 	require.Eventually(t, func() bool {
 		before := roundTrips.Load()
 		time.Sleep(period)

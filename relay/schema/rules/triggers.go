@@ -168,8 +168,8 @@ func RelaysPoll(f facts.Facts) []Finding {
 		found.Advice, found.Statements = "enable it for a lower latency", []string{"ALTER TABLE " + f.Table.SQL() + " ENABLE TRIGGER relayfleet_wake;"}
 	case len(trigger.WithLockTimeout) > 0:
 		cause = "lock_timeout is set for " + list(trigger.WithLockTimeout) + ", and such a writer does not notify: its commit could time out. " +
-			"Relays poll only while they find rows of such writers"
-		found.Advice = pollingIsSafe
+			"Relays find its rows by polling"
+		found.Advice = "nothing needs to be done: an event waits up to 250 ms longer"
 	default:
 		return nil
 	}
