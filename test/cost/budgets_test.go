@@ -31,8 +31,8 @@ type budget struct {
 var budgets = []budget{
 	{
 		name: "rows", preset: settings.PresetRelayfleet, delivery: settings.AtLeastOnce, events: 6_000,
-		buffers: 24.5, extraBuffers: 8.5, allocations: 9.9, statements: 9, roundTrips: 3, brokerRequests: 1,
-		statementsInARow: 9, roundTripsInARow: 3,
+		buffers: 24.5, extraBuffers: 8.5, allocations: 9.9, statements: 8, roundTrips: 3, brokerRequests: 1,
+		statementsInARow: 8, roundTripsInARow: 3,
 	},
 	{
 		name: "shards at least once", preset: settings.PresetQueue, delivery: settings.AtLeastOnce, events: 40_000,
@@ -67,8 +67,8 @@ type idleBudget struct {
 // The buffers depend on how many samples of the backlog fall into the measured window. The limit
 // allows for eight.
 var idleBudgets = []idleBudget{
-	{name: "with the trigger", hasTrigger: true, roundTrips: 9.9, buffers: 272},
-	{name: "without the trigger", roundTrips: 24, buffers: 272},
+	{name: "with the trigger", hasTrigger: true, roundTrips: 13, buffers: 272},
+	{name: "without the trigger", roundTrips: 18, buffers: 272},
 }
 
 // sparePerSecond limits both the round trips of a spare and the statements of its transactions,

@@ -20,7 +20,7 @@ const commitGap = 400 * time.Millisecond
 // documentedTrigger returns the NOTIFY trigger from the guide.
 func documentedTrigger(t *testing.T) string {
 	t.Helper()
-	_, rest, found := strings.Cut(read(t, "../../docs/guides/tables.md"), "\n## Notifications\n")
+	_, rest, found := strings.Cut(read(t, "../../docs/guides/tables.md"), "\n### Your own trigger\n")
 	require.True(t, found)
 	_, rest, _ = strings.Cut(rest, "```sql\n")
 	statements, _, found := strings.Cut(rest, "```")

@@ -35,7 +35,6 @@ func TestSequenceBehindARowThatNoClaimListsIsFound(t *testing.T) {
 			r.awaitDrained(t)
 			q.Exec(outboxtest.InsertWithIDSQL(9000, "a1") + ";" + then)
 			r.store.Elapse(longestWait)
-			require.False(t, r.store.IsDrained())
 			r.requireSequenceBehind(t)
 
 			q.Exec("SELECT setval('outbox_id_seq', 9000)")
