@@ -41,6 +41,7 @@ linters:
     - rowserrcheck
     - sqlclosecheck
     # tests and text
+    - lll
     - sloglint
     - testifylint
     - thelper
@@ -243,6 +244,9 @@ linters:
       excludes:
         - G104 # errcheck's
         - G602 # wrong about slices of the same length
+    lll:
+      line-length: 140
+      tab-width: 4
     nolintlint:
       require-explanation: true
       require-specific: true
@@ -270,6 +274,10 @@ linters:
     rules:
       - path: (_test\.go|test/|hack/)
         linters: [gosec, noctx, containedctx, forbidigo]
+      - path: (_test\.go$|^test/|^hack/|^config/)
+        linters: [lll]
+      - source: ^\s*// \+ # a marker for controller-gen cannot be wrapped
+        linters: [lll]
       - path: (relay/(outbox|postgres|schema)|test/kit/outboxtest)/ # its suites are made of tests that look like helpers
         linters: [thelper]
       - path: (_test\.go|test/|hack/)

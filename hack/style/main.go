@@ -1,8 +1,9 @@
-// Command style checks two conventions that no linter knows, in all Go and SQL files below the
+// Command style checks three conventions that no linter knows, in all Go and SQL files below the
 // current folder that are not generated:
 //
 //   - The header of an if or a switch may declare variables, and does nothing else. An assignment
 //     in a header hides a change of state behind a condition.
+//   - In the product's code, an && that is an operand of || has brackets or a name.
 //   - A comment on a line of its own is at most 100 columns wide. A tab counts as one column.
 //
 // It prints each finding as "file:line: message", and exits with 1 if there is any.
@@ -28,6 +29,8 @@ var (
 	// Comments in these folders may have any width: those of api become the CRD's descriptions, and
 	// the manual quotes the examples.
 	foldersWithWideComments = []string{"api/", "config/examples/"}
+
+	productFolders = []string{"api/", "cmd/", "controllers/", "relay/"}
 
 	// A comment with one of these prefixes is read by a tool, and cannot be wrapped.
 	directives = []string{"//go:", "//nolint", "// +kubebuilder"}
@@ -98,7 +101,12 @@ func checkGo(name string, source []byte) ([]string, error) {
 	}
 
 	var findings []string
+	isProduct := hasAnyPrefix(name, productFolders) && !strings.HasSuffix(name, "_test.go")
 	for node := range ast.Preorder(file) {
+		if isProduct && mixesOperators(node) {
+			findings = append(findings, fmt.Sprintf("%s:%d: the condition mixes && and ||; name its parts, or add brackets",
+				name, positions.Position(node.Pos()).Line))
+		}
 		if statement := headerStatement(node); statement != nil && !isDeclaration(statement) {
 			findings = append(findings, fmt.Sprintf("%s:%d: the header of an if or switch may only declare with :=; give this statement its own line",
 				name, positions.Position(statement.Pos()).Line))
@@ -139,6 +147,16 @@ func headerStatement(node ast.Node) ast.Stmt {
 		return node.Init
 	}
 	return nil
+}
+
+// mixesOperators reports whether node is an || with an && as a bare operand.
+func mixesOperators(node ast.Node) bool {
+	isAnd := func(operand ast.Expr) bool {
+		and, ok := operand.(*ast.BinaryExpr)
+		return ok && and.Op == token.LAND
+	}
+	or, ok := node.(*ast.BinaryExpr)
+	return ok && or.Op == token.LOR && (isAnd(or.X) || isAnd(or.Y))
 }
 
 func isDeclaration(statement ast.Stmt) bool {

@@ -10,6 +10,7 @@ import (
 func TestCheckTree(t *testing.T) {
 	const (
 		header = ":3: the header of an if or switch may only declare with :=; give this statement its own line"
+		mixed  = ":3: the condition mixes && and ||; name its parts, or add brackets"
 		wide   = ":3: the comment is 101 columns wide; wrap it at 100"
 	)
 	fits := "\t// a " + strings.Repeat("é", 94) // 100 columns
@@ -26,6 +27,11 @@ func TestCheckTree(t *testing.T) {
 		{"loop", "a.go", "for x = 0; x < 1; x++ {}", ""},
 		{"assignment in api", "api/a.go", "if x = f(); x {}", header},
 		{"assignment in a hidden folder", ".cache/a.go", "if x = f(); x {}", ""},
+		{"&& before ||", "relay/a.go", "_ = a && b || c", mixed},
+		{"&& after ||", "relay/a.go", "_ = a ||\nb && c", mixed},
+		{"brackets", "relay/a.go", "_ = (a && b) || c", ""},
+		{"mixed condition in a test", "relay/a_test.go", "_ = a && b || c", ""},
+		{"mixed condition in a tool", "hack/a.go", "_ = a && b || c", ""},
 		{"comment that fits", "a.go", fits, ""},
 		{"wide comment", "a.go", tooWide, wide},
 		{"wide comment in api", "api/a.go", tooWide, ""},
