@@ -27,10 +27,11 @@ const (
 	// short waits would not add up to patience, and the report would come a whole probe later.
 	probeEvery = 10 * time.Second
 	patience   = 30 * time.Second
-	// firstProbeAfter lets a starting relay take its shards.
+	// firstProbeAfter is the delay before the first probe. It lets a starting relay take its shards.
 	firstProbeAfter = 2 * time.Second
 	probeTimeout    = 15 * time.Second
-	// takeoverTime is what relays need beyond the lease to take the shards of a frozen one.
+	// takeoverTime is the time that relays need, after a frozen relay's lease has expired, to take
+	// over its shards.
 	takeoverTime = 3 * time.Second
 )
 
@@ -91,7 +92,7 @@ func (a *Auditor) look(ctx context.Context, probe event.Probe) error {
 		a.firstSeenAt = a.seenAt
 	}
 	if snapshot.HasOldestRows {
-		a.oldestRows.update(a.seenAt, snapshot, a.causes.takeHasClaimed() && snapshot.HasBlockedRowsFirst)
+		a.oldestRows.update(a.seenAt, snapshot, a.causes.claimedSinceLastCall() && snapshot.HasBlockedRowsFirst)
 	}
 	free := map[int64]time.Time{}
 	for _, shard := range snapshot.FreeShards {
@@ -150,9 +151,10 @@ func (a *Auditor) longestFree() (longest time.Duration) {
 // for half a minute.
 func (a *Auditor) wasStuckAtFirstProbe() bool {
 	sinceFirst := a.seenAt.Sub(a.firstSeenAt)
-	return a.snapshot.LacksShardsFor > sinceFirst ||
-		len(a.freeSince) > 0 && a.longestFree() == sinceFirst ||
-		slices.ContainsFunc(a.oldestRows.waiting, func(w waiting) bool { return w.since.Equal(a.firstSeenAt) })
+	lacksShards := a.snapshot.LacksShardsFor > sinceFirst
+	hasUnownedShard := len(a.freeSince) > 0 && a.longestFree() == sinceFirst
+	hasStuckRow := slices.ContainsFunc(a.oldestRows.waiting, func(w waiting) bool { return w.since.Equal(a.firstSeenAt) })
+	return lacksShards || hasUnownedShard || hasStuckRow
 }
 
 // oldestRows follows the first eligible row of each queue from probe to probe.
@@ -196,7 +198,8 @@ func (h *oldestRows) update(now time.Time, snapshot event.QueueSnapshot, mayWait
 // the served row had a long wait itself: claims by shard take the shards in turn, so a backlog
 // delays all of them. A newer row that overtakes w without waiting is no such sign.
 func (w waiting) waitsFor(served waiting) bool {
-	return served.isSlow || !served.IsRetry && served.Number <= w.Number
+	wasAheadInLine := !served.IsRetry && served.Number <= w.Number
+	return served.isSlow || wasAheadInLine
 }
 
 // longestWait returns the longest time that a row has waited without a good reason. It returns 0 if

@@ -22,8 +22,9 @@ type causes struct {
 	unsettled problem.Problem
 	registry  problem.Problem
 	journal   journalLocks
-	// partitions is like a circuit breaker that is tripped while partitions or topics are out. With
-	// ExactlyOnce, a batch that one of them may have appended holds back all keys of its shards.
+	// partitions tracks outages of partitions and topics in the form of a circuit breaker. With
+	// ExactlyOnce they can stop publishing, because a batch with an unknown outcome blocks all keys of
+	// its shards.
 	partitions breaker
 }
 
@@ -36,7 +37,8 @@ type breaker struct {
 }
 
 func (b breaker) hasFailedLately() bool {
-	return b.cause.Code != "" && (b.resetAt.IsZero() || time.Since(b.resetAt) < patience)
+	isTripped := b.resetAt.IsZero()
+	return b.cause.Code != "" && (isTripped || time.Since(b.resetAt) < patience)
 }
 
 // explainingFindings are the warnings that can explain why the fleet does not publish, the most
@@ -80,12 +82,14 @@ func (c *causes) observe(notice pipeline.Notice) {
 	}
 }
 
-// isOutage is false for a missing or forbidden topic, for which no journal entry waits.
+// isOutage reports whether a topic refuses records because of an outage. A missing or forbidden
+// topic does not count, because no journal entry waits for it.
 func isOutage(t pipeline.RefusingTopic) bool {
 	return t.Code != problem.TopicMissing && t.Code != problem.TopicForbidden
 }
 
-// current is OK, the code of a tripped breaker, or empty before the first check.
+// current returns the state of a dependency: OK, the code that has tripped its circuit breaker, or
+// "" before the first check.
 func (c *causes) current(d pipeline.Dependency) problem.Code {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -101,7 +105,8 @@ func (c *causes) hasFailedLately(d pipeline.Dependency) bool {
 	return c.breakers[d].hasFailedLately()
 }
 
-func (c *causes) takeHasClaimed() (hasClaimed bool) {
+// claimedSinceLastCall reports whether this relay has claimed events since the previous call.
+func (c *causes) claimedSinceLastCall() (hasClaimed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	hasClaimed, c.hasClaimed = c.hasClaimed, false
@@ -132,7 +137,12 @@ func (c *causes) explain(symptom problem.Code) report.Publishing {
 		return report.Publishing{Code: symptom, Cause: code, Dependency: string(pipeline.SchemaRegistry), Details: c.registry.Details}
 	}
 	if symptom == problem.RowsNotServed && c.unsettled.Code != "" {
-		return report.Publishing{Code: symptom, Cause: c.unsettled.Code, Dependency: string(pipeline.Database), Details: c.unsettled.Details}
+		return report.Publishing{
+			Code:       symptom,
+			Cause:      c.unsettled.Code,
+			Dependency: string(pipeline.Database),
+			Details:    c.unsettled.Details,
+		}
 	}
 	if symptom == problem.RowsNotServed && c.partitions.hasFailedLately() {
 		return report.Publishing{Code: symptom, Cause: problem.TopicUnavailable, Dependency: string(pipeline.Broker)}

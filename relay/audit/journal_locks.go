@@ -71,7 +71,8 @@ func (l *journalLocks) observe(notice pipeline.Notice) {
 	}
 }
 
-// setJournalLock takes the finding that names the sessions with a lock, or nil once they have gone.
+// setJournalLock records the finding that names the sessions which lock the journal. A nil finding
+// means that the locks are gone.
 func (c *causes) setJournalLock(finding *schema.Finding) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,7 +93,9 @@ func (c *causes) mayBeLocked() bool {
 	if database.hasFailedLately() && database.cause.Code == problem.DatabaseFailed {
 		return true
 	}
-	return !database.resetAt.IsZero() && (c.journal.rowsWait || c.journal.lacksAge || c.journal.isNotPublishing)
+	isDatabaseHealthy := !database.resetAt.IsZero()
+	rowsMayWait := c.journal.rowsWait || c.journal.lacksAge || c.journal.isNotPublishing
+	return isDatabaseHealthy && rowsMayWait
 }
 
 // isJournalLocked says whether rows wait while the journal has been locked for lockPatience. The

@@ -24,7 +24,8 @@ import (
 
 // Options say what is compared and shown.
 type Options struct {
-	// Topics replace those that the settings and the rows name.
+	// Topics are the topics to compare. By default, they are those that the settings and the rows
+	// name.
 	Topics []string
 	// Limit is the number of records that are read from each partition.
 	Limit int
@@ -51,7 +52,8 @@ type comparison struct {
 	keys, values []encoder
 }
 
-// Run compares. Differences are no error: Report.Err judges them.
+// Run compares the newest records of each topic with what relays would send. Differences are
+// returned in the report, not as an error; see Report.Err.
 func Run(ctx context.Context, config Config) (report Report, err error) {
 	c := &comparison{Config: config}
 	if err := c.openEncoders(); err != nil {
@@ -72,7 +74,8 @@ func Run(ctx context.Context, config Config) (report Report, err error) {
 	return report, nil
 }
 
-// topicNames asks the table and not the cluster, so that a wrong route shows as a missing topic.
+// topicNames returns the sorted names of the topics to compare. By default it asks the table and
+// not the cluster, so that a wrong route shows as a missing topic.
 func (c *comparison) topicNames(ctx context.Context) (names []string, err error) {
 	names = slices.Clone(c.Topics)
 	if len(names) == 0 {
@@ -87,7 +90,8 @@ func (c *comparison) topicNames(ctx context.Context) (names []string, err error)
 	return slices.Compact(names), nil
 }
 
-// compareTopic takes one partition at a time, which bounds the memory.
+// compareTopic compares the newest records of one topic. It reads one partition at a time to limit
+// its memory.
 func (c *comparison) compareTopic(ctx context.Context, name string) (Topic, error) {
 	topic := Topic{Name: name, Differences: []Difference{}}
 	partitions, err := c.Kafka.Partitions(ctx, name)
@@ -104,7 +108,8 @@ func (c *comparison) compareTopic(ctx context.Context, name string) (Topic, erro
 	return topic, err
 }
 
-// topicProblems leave the other topics readable.
+// topicProblems has the messages for errors that affect only one topic. After such an error, the
+// comparison continues with the next topic.
 var topicProblems = map[problem.Code]string{
 	problem.TopicMissing:   "the topic does not exist; check topic and topicFrom against the other publisher's routes",
 	problem.TopicForbidden: "the login may not read the topic; it needs the permissions Describe and Read",
@@ -140,8 +145,9 @@ func (c *comparison) compareRecords(ctx context.Context, topic *Topic, records [
 	return nil
 }
 
-// eventID also reads the header of the other presets, and one that Connect's JsonConverter has
-// written. Such a record then has a row, and its headers differ.
+// eventID returns the event id from a record's headers. It also accepts the id header of another
+// preset, and a value that Connect's JsonConverter has written, so that the record's row is still
+// found and the header is reported as a difference.
 func (c *comparison) eventID(r event.Record) string {
 	headers := event.Event{Headers: r.Headers}
 	own, other := headers.HeaderValue(publish.EventIDHeader), headers.HeaderValue(publish.DebeziumIDHeader)

@@ -19,21 +19,32 @@ import (
 )
 
 // differences compares a record of the topic with the one that a relay makes of its row.
-func (c *comparison) differences(ctx context.Context, theirs event.Record, e event.Event, partitions []int32) (found []Difference, _ error) {
+func (c *comparison) differences(
+	ctx context.Context, theirs event.Record, e event.Event, partitions []int32,
+) (found []Difference, _ error) {
 	if e.Invalid != "" {
 		return []Difference{{Part: PartEvent, Detail: "relays would not send it: " + e.Invalid}}, nil
 	}
 	encoded := c.configured.encode(ctx, e)
 	if encoded.Refusal != nil {
-		matches := slices.DeleteFunc([]string{c.matchingKey(ctx, e, theirs.Key), c.matchingValue(ctx, e, theirs.Value)}, func(m string) bool { return m == "" })
-		return []Difference{{Part: PartEvent, Detail: "relays would not send it: " + encoded.Refusal.Reason, WouldMatch: strings.Join(matches, ", ")}}, nil
+		matches := []string{c.matchingKey(ctx, e, theirs.Key), c.matchingValue(ctx, e, theirs.Value)}
+		matches = slices.DeleteFunc(matches, func(m string) bool { return m == "" })
+		return []Difference{{
+			Part:       PartEvent,
+			Detail:     "relays would not send it: " + encoded.Refusal.Reason,
+			WouldMatch: strings.Join(matches, ", "),
+		}}, nil
 	}
 	ours, err := c.Kafka.Preview(encoded, partitions)
 	if err != nil {
 		return nil, fmt.Errorf("choose a partition: %w", err)
 	}
 	if ours.Topic != theirs.Topic {
-		found = append(found, Difference{Part: PartTopic, Detail: "relays would send it to another topic; topicFrom.template sets the route", Example: sides(theirs.Topic, ours.Topic)})
+		found = append(found, Difference{
+			Part:    PartTopic,
+			Detail:  "relays would send it to another topic; topicFrom.template sets the route",
+			Example: sides(theirs.Topic, ours.Topic),
+		})
 	}
 	if !isSame(theirs.Key, ours.Key) {
 		match := c.matchingKey(ctx, e, theirs.Key)
@@ -47,12 +58,19 @@ func (c *comparison) differences(ctx context.Context, theirs event.Record, e eve
 		if !isSame(theirs.Key, ours.Key) {
 			detail = "the key differs too"
 		}
-		found = append(found, Difference{Part: PartPartition, Detail: detail, Example: sides(fmt.Sprint(theirs.Partition), fmt.Sprint(ours.Partition))})
+		found = append(found, Difference{
+			Part:    PartPartition,
+			Detail:  detail,
+			Example: sides(fmt.Sprint(theirs.Partition), fmt.Sprint(ours.Partition)),
+		})
 	}
 	if !isSame(theirs.Value, ours.Value) {
 		match := c.matchingValue(ctx, e, theirs.Value)
 		d := Difference{
-			Part: PartValue, Detail: c.explain(theirs.Value, ours.Value, match), WouldMatch: match, Example: sides(c.showIfAsked(theirs.Value), c.showIfAsked(ours.Value)),
+			Part:       PartValue,
+			Detail:     c.explain(theirs.Value, ours.Value, match),
+			WouldMatch: match,
+			Example:    sides(c.showIfAsked(theirs.Value), c.showIfAsked(ours.Value)),
 		}
 		if d.Detail == "" {
 			d.Detail, d.SameDocument = explainDocuments(theirs.Value, ours.Value, e.Payload)
@@ -62,7 +80,7 @@ func (c *comparison) differences(ctx context.Context, theirs event.Record, e eve
 	return append(found, c.headerDifferences(theirs.Headers, ours.Headers)...), nil
 }
 
-// isSame tells null from empty, as Kafka does.
+// isSame reports whether two keys or values are equal. As in Kafka, null differs from empty.
 func isSame(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
 
 const noEncodingMatches = "no encoding matches"
@@ -81,13 +99,15 @@ func (c *comparison) explain(theirs, ours []byte, matchingEncoding string) strin
 	case isTheirsFramed && c.Settings.SchemaRegistry == nil:
 		return fmt.Sprintf("the topic seems to have schema %d of a registry; set schemaRegistry, and compare again", theirID)
 	case isTheirsFramed && isOursFramed && theirID != ourID:
-		return fmt.Sprintf("the topic has schema %d, and relays would use schema %d; schemaRegistry.versions pins a version", theirID, ourID)
+		return fmt.Sprintf("the topic has schema %d, and relays would use schema %d; schemaRegistry.versions pins a version",
+			theirID, ourID)
 	default:
 		return ""
 	}
 }
 
-// headerDifferences ignores the order of names, because consumers look headers up by name.
+// headerDifferences compares the headers of two records. It ignores the order of names, because
+// consumers look headers up by name.
 func (c *comparison) headerDifferences(inTopic, fromRelay []event.Header) (found []Difference) {
 	theirs, ours := c.valuesByName(inTopic), c.valuesByName(fromRelay)
 	names := slices.Concat(slices.Collect(maps.Keys(theirs)), slices.Collect(maps.Keys(ours)))
@@ -104,14 +124,20 @@ func (c *comparison) headerDifferences(inTopic, fromRelay []event.Header) (found
 		default:
 			detail = "its value differs"
 		}
-		found = append(found, Difference{Part: PartHeader, Header: name, Detail: detail, Example: sides(c.showHeader(theirs[name]), c.showHeader(ours[name]))})
+		found = append(found, Difference{
+			Part:    PartHeader,
+			Header:  name,
+			Detail:  detail,
+			Example: sides(c.showHeader(theirs[name]), c.showHeader(ours[name])),
+		})
 	}
 	return found
 }
 
-// valuesByName leaves out the headers that describe the sender and not the event: those that name
-// Debezium's connector and task, and a relay's count of claims. It also leaves out a header without
-// a value, which Debezium sends for a NULL column where relays send none.
+// valuesByName groups header values by name. It leaves out the headers that describe the sender and
+// not the event: those that name Debezium's connector and task, and a relay's count of claims. It
+// also leaves out a header without a value, which Debezium sends for a NULL column where relays
+// send none.
 func (c *comparison) valuesByName(headers []event.Header) map[string][][]byte {
 	values := map[string][][]byte{}
 	for _, h := range headers {
@@ -143,14 +169,16 @@ func (c *comparison) showIfAsked(data []byte) string {
 	return fmt.Sprintf("(%d bytes)", len(data))
 }
 
-// show adds no quotes to text, because quotes are the most common difference.
+// show formats a key or value for the report. It adds no quotes to text, because quotes are the
+// most common difference.
 func show(data []byte) string {
+	isUnprintable := func(r rune) bool { return !unicode.IsPrint(r) }
 	switch text := string(data); {
 	case data == nil:
 		return "(null)"
 	case text == "":
 		return "(empty)"
-	case !utf8.Valid(data) || strings.TrimSpace(text) != text || strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }):
+	case !utf8.Valid(data) || strings.TrimSpace(text) != text || strings.ContainsFunc(text, isUnprintable):
 		return "(escaped) " + strconv.Quote(text)
 	default:
 		return text

@@ -15,8 +15,8 @@ import (
 // spells numbers in its own way, drops members that are null or an empty array, and gives each
 // object of an array the members of the others, as null. This file tells these changes from others.
 
-// explainDocuments says how two values that no encoding explains differ. stored is the row's
-// payload.
+// explainDocuments describes how two values differ as JSON documents. It is used when no encoding
+// reproduces the topic's value. stored is the row's payload.
 func explainDocuments(theirs, ours, stored []byte) (detail string, isSameDocument bool) {
 	inTopic, isJSON := parseDocument(theirs)
 	if !isJSON {
@@ -25,6 +25,7 @@ func explainDocuments(theirs, ours, stored []byte) (detail string, isSameDocumen
 	fromRelay, isOursJSON := parseDocument(ours)
 	inTable, isStoredJSON := parseDocument(stored)
 	envelope, _ := inTopic.(map[string]any)
+	hasEnvelope := envelope["schema"] != nil && envelope["payload"] != nil
 	switch {
 	case isOursJSON && areEqual(inTopic, fromRelay, false):
 		return "it is the same JSON document in other bytes; " + noEncodingMatches, true
@@ -32,7 +33,7 @@ func explainDocuments(theirs, ours, stored []byte) (detail string, isSameDocumen
 		return "it is the same JSON document, except for members that are null or an empty array; " + noEncodingMatches, true
 	case isStoredJSON && areEqual(inTopic, inTable, true):
 		return "the topic has the expanded payload; set encoding.value: Plain, and compare again", false
-	case isStoredJSON && envelope["schema"] != nil && envelope["payload"] != nil && areEqual(envelope["payload"], inTable, true):
+	case isStoredJSON && hasEnvelope && areEqual(envelope["payload"], inTable, true):
 		return "the topic has the expanded payload in an envelope with its schema, which relays cannot send", false
 	case isOursJSON:
 		return "it is another JSON document; " + noEncodingMatches, false
@@ -41,10 +42,12 @@ func explainDocuments(theirs, ours, stored []byte) (detail string, isSameDocumen
 	}
 }
 
-// documentLimits let every row pass by size, and keep the exponents of numbers within an int.
+// documentLimits are the limits for a compared document. The size is enough for any row. Checking
+// them also ensures that the exponent of each number fits an int.
 var documentLimits = limit.JSON{MiB: 100, Depth: limit.Depth}
 
-// parseDocument builds a tree, because jsondoc cannot keep two large documents open.
+// parseDocument parses JSON into maps and slices. It does not use jsondoc, which cannot keep two
+// large documents open at once.
 func parseDocument(text []byte) (document any, isJSON bool) {
 	if _, err := documentLimits.Check(text); err != nil || !utf8.Valid(text) || !json.Valid(text) {
 		return nil, false
@@ -55,8 +58,9 @@ func parseDocument(text []byte) (document any, isJSON bool) {
 	return document, err == nil
 }
 
-// areEqual compares numbers by their exact value. With ignoresEmpty, one object may lack a member
-// that is null or an empty array in the other.
+// areEqual reports whether two parsed JSON values are equal. It compares numbers by their exact
+// value. With ignoresEmpty, one object may lack a member that is null or an empty array in the
+// other.
 func areEqual(a, b any, ignoresEmpty bool) bool {
 	equal := func(a, b any) bool { return areEqual(a, b, ignoresEmpty) }
 	switch a := a.(type) {
@@ -89,7 +93,8 @@ func withoutEmptyExtras(object, other map[string]any) map[string]any {
 	maps.DeleteFunc(object, func(name string, value any) bool {
 		_, isShared := other[name]
 		items, isArray := value.([]any)
-		return !isShared && (value == nil || isArray && len(items) == 0)
+		isEmpty := value == nil || (isArray && len(items) == 0)
+		return isEmpty && !isShared
 	})
 	return object
 }

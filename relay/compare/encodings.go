@@ -20,8 +20,8 @@ type encoder struct {
 	registry *registry.Registry
 }
 
-// encode leaves the reason in the event if a relay would not send it. Each event gets memory of its
-// own.
+// encode returns the event as a relay would send it, or with a Refusal if a relay would not. It
+// uses a new Encoder each time, so that results do not share a buffer.
 func (enc encoder) encode(ctx context.Context, e event.Event) event.Event {
 	if !encode.IsNeeded(enc.settings) {
 		return e
@@ -31,8 +31,9 @@ func (enc encoder) encode(ctx context.Context, e event.Event) event.Event {
 	return encoded.Events[0]
 }
 
-// openEncoders tries keys beside plain values and values beside plain keys, so that a refusal of
-// one hides no match of the other.
+// openEncoders creates an encoder for the configured encoding, and one for each alternative. Each
+// key encoding is paired with plain values and vice versa, so that a refused value cannot hide a
+// matching key.
 func (c *comparison) openEncoders() (err error) {
 	open := func(encoding settings.Encoding) encoder {
 		s := c.Settings

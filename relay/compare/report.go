@@ -11,7 +11,7 @@ type Report struct {
 	// Compared counts the records that have a row, and Different those of them that differ.
 	Compared  int `json:"compared"`
 	Different int `json:"different"`
-	// SameDocument counts the different records whose only difference has Difference.SameDocument.
+	// SameDocument counts the records that differ only in how the same JSON document is written.
 	SameDocument int     `json:"sameDocument"`
 	Topics       []Topic `json:"topics"`
 }
@@ -21,7 +21,7 @@ type Topic struct {
 	Name string `json:"name"`
 	// Problem says why the topic could not be read.
 	Problem string `json:"problem,omitempty"`
-	// Records counts what was read. It is the sum of the next three.
+	// Records is the number of records read: the sum of WithoutID, WithoutRow and Compared.
 	Records      int          `json:"records"`
 	WithoutID    int          `json:"withoutID"`
 	WithoutRow   int          `json:"withoutRow"`
@@ -34,7 +34,7 @@ type Topic struct {
 // Part is the part of a record that differs.
 type Part string
 
-// The parts. PartEvent stands for the whole of a record that relays would not send.
+// The parts of a record. PartEvent means that relays would not send the record at all.
 const (
 	PartEvent     Part = "event"
 	PartTopic     Part = "topic"
@@ -47,7 +47,7 @@ const (
 // Difference is one way in which records of a topic differ.
 type Difference struct {
 	Part Part `json:"part"`
-	// Header is the name of a PartHeader.
+	// Header is the name of the header that differs, if Part is PartHeader.
 	Header string `json:"header,omitempty"`
 	Detail string `json:"detail"`
 	// SameDocument is set for a value that is the same JSON document in other bytes. Members that are
@@ -64,7 +64,7 @@ type Example struct {
 	ID        string `json:"id"`
 	Partition int32  `json:"partition"`
 	Offset    int64  `json:"offset"`
-	// InTopic and FromRelay show the part to a reader.
+	// InTopic and FromRelay are the two versions of the differing part, formatted for display.
 	InTopic   string `json:"inTopic,omitempty"`
 	FromRelay string `json:"fromRelay,omitempty"`
 }
@@ -87,7 +87,8 @@ func (t *Topic) add(record Example, differences []Difference) {
 	}
 	for _, d := range differences {
 		at := slices.IndexFunc(t.Differences, func(known Difference) bool {
-			return known.Part == d.Part && known.Header == d.Header && known.Detail == d.Detail && known.WouldMatch == d.WouldMatch
+			isSamePart := known.Part == d.Part && known.Header == d.Header
+			return isSamePart && known.Detail == d.Detail && known.WouldMatch == d.WouldMatch
 		})
 		if at < 0 {
 			d.Example.ID, d.Example.Partition, d.Example.Offset = record.ID, record.Partition, record.Offset
@@ -118,7 +119,8 @@ func (r Report) Err() error {
 	case len(r.Topics) == 0:
 		failures = append(failures, errors.New("nothing was compared: no row names a topic; the application must keep its rows"))
 	case r.Compared == 0:
-		failures = append(failures, errors.New("nothing was compared: no record has the id of a row; compare after new events are published, and before their rows are deleted"))
+		failures = append(failures, errors.New("nothing was compared: no record has the id of a row; "+
+			"compare after new events are published, and before their rows are deleted"))
 	}
 	return errors.Join(failures...)
 }

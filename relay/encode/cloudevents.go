@@ -52,11 +52,12 @@ func addCloudEvent(e *event.Event, source, eventType string) *event.Outcome {
 	return nil
 }
 
-// structuredMode begins the media type of a payload that is a whole CloudEvent.
+// structuredMode is the prefix of the media type of a payload that is a whole CloudEvent.
 var structuredMode = []byte("application/cloudevents")
 
-// structuredContentType is empty unless the payload is a whole CloudEvent. A JSON column only gives
-// application/json, so the row's headers know better.
+// structuredContentType returns the event's content type if the payload is a whole CloudEvent, and
+// "" otherwise. It checks the row's headers first, because a JSON column only implies
+// application/json.
 func structuredContentType(e *event.Event) string {
 	var inAnySpelling []byte
 	for _, h := range e.Headers {
@@ -73,14 +74,14 @@ func structuredContentType(e *event.Event) string {
 	return ""
 }
 
-// isContentTypeName accepts HTTP's Content-Type, Spring's contentType, and the usual name of a
-// column.
+// isContentTypeName reports whether a header names the content type, in the spelling of HTTP, of
+// Spring or of a typical column.
 func isContentTypeName(name string) bool {
 	return strings.EqualFold(name, contentTypeHeader) || strings.EqualFold(name, "contentType") || strings.EqualFold(name, "content_type")
 }
 
-// hasTimeColumn needs no cloudEvents, because a mapping can make all attributes from columns and
-// constants.
+// hasTimeColumn reports whether the mapping fills the ce_time header from a column. That is
+// possible without the cloudEvents setting, because a mapping can define all attributes itself.
 func hasTimeColumn(s settings.Settings) bool {
 	return slices.ContainsFunc(s.Mapping.Headers, func(h settings.HeaderColumn) bool {
 		return h.Column != "" && strings.EqualFold(h.Name, timeHeader)

@@ -11,11 +11,12 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// connectType is what Debezium makes of a type of PostgreSQL.
+// connectType is the Kafka Connect type to which Debezium maps a PostgreSQL type.
 type connectType struct {
 	// kind is the type in Connect's schema, and name that of Debezium's logical type, if any.
 	kind, name string
-	// computedDefault stands in the schema for a default that a function computes.
+	// computedDefault is the placeholder that the schema shows if the column's default is a function
+	// call.
 	computedDefault string
 }
 
@@ -40,13 +41,15 @@ func (t connectType) isInteger() bool { return strings.HasPrefix(t.kind, "int") 
 
 // connectJSON writes the values of one column as Kafka Connect's JsonConverter does.
 type connectJSON struct {
-	// The other fields follow from column. envelope is nil before the first value.
+	// column is the type for which typ and envelope are cached. envelope is nil before the first
+	// value.
 	column   event.ColumnType
 	typ      connectType
 	envelope []byte
 }
 
-// append takes the text of a value, or the bytes of a bytea.
+// append appends a column's value as JSON, optionally in an envelope with its schema. content is
+// the value's text, or the raw bytes of a bytea.
 func (c *connectJSON) append(dst, content []byte, column event.ColumnType, withSchema bool) []byte {
 	if c.envelope == nil || c.column != column {
 		c.column, c.typ = column, connectTypeOf(column)
@@ -69,7 +72,7 @@ func (t connectType) appendValue(dst, content []byte) []byte {
 	}
 }
 
-// envelope is all that precedes a value with schemas.enable=true.
+// envelope returns the JSON that JsonConverter writes before a value with schemas.enable=true.
 func (t connectType) envelope(column event.ColumnType) []byte {
 	b := strconv.AppendBool([]byte(`{"schema":{"type":"`+t.kind+`","optional":`), !column.NotNull)
 	if t.name != "" {
@@ -103,7 +106,7 @@ func (t connectType) defaultOf(expression string) (value string, has bool) {
 	return expression, err == nil || !t.isInteger()
 }
 
-// shortEscapes has the letter that follows the backslash.
+// shortEscapes maps each character with a short JSON escape to what follows the backslash.
 var shortEscapes = [utf8.RuneSelf]byte{'"': '"', '\\': '\\', '\b': 'b', '\t': 't', '\n': 'n', '\f': 'f', '\r': 'r'}
 
 // appendJavaString quotes text as Jackson does, which JsonConverter uses. Unlike Go's encoders,
@@ -114,7 +117,8 @@ func appendJavaString(dst, text []byte) []byte {
 	dst = append(dst, '"')
 	copied := 0
 	for i, c := range text {
-		if c >= ' ' && c != '"' && c != '\\' && c < firstOfFourBytes {
+		needsEscape := c < ' ' || c == '"' || c == '\\' || c >= firstOfFourBytes
+		if !needsEscape {
 			continue
 		}
 		r, size := utf8.DecodeRune(text[i:])

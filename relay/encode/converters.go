@@ -14,7 +14,8 @@ import (
 // This file applies settings.Encoding: it writes a key or a payload as one value, as Kafka
 // Connect's converters do. NULL stays NULL in every encoding, so that a tombstone remains one.
 
-// convertKey keeps the stored key in RowKey, or returns why the event is not sent.
+// convertKey applies encoding.key to the event, and saves the original key in RowKey. It returns a
+// refusal if the key cannot be encoded.
 func (f *framer) convertKey(ctx context.Context, e *event.Event) (refusal *event.Outcome) {
 	if e.Key == nil {
 		return nil
@@ -35,9 +36,13 @@ func (f *framer) convertKey(ctx context.Context, e *event.Event) (refusal *event
 	return refusal
 }
 
-// noteBareKey lets the registry look for a subject that the topic's keys should have.
+// noteBareKey tells the registry client that a topic's keys are sent unencoded, so that it can
+// check whether the topic has a key schema.
 func (enc *Encoder) noteBareKey(topic string) {
-	if enc.registry == nil || enc.isNoted[topic] || len(enc.isNoted) >= registry.MaxBareTopics || len(topic) > maxSubjectBytes {
+	if enc.registry == nil || enc.isNoted[topic] {
+		return
+	}
+	if len(enc.isNoted) >= registry.MaxBareTopics || len(topic) > maxSubjectBytes {
 		return
 	}
 	enc.isNoted[topic] = true
@@ -46,7 +51,8 @@ func (enc *Encoder) noteBareKey(topic string) {
 	}
 }
 
-// convertValue replaces the payload, or returns why the event is not sent.
+// convertValue applies encoding.value to the payload. It returns a refusal if the payload cannot be
+// encoded.
 func (f *framer) convertValue(ctx context.Context, e *event.Event) *event.Outcome {
 	if e.Payload == nil {
 		return nil
@@ -69,7 +75,8 @@ func (f *framer) convertValue(ctx context.Context, e *event.Event) *event.Outcom
 	return nil
 }
 
-// columnsOf takes an event that comes from no table for one of text columns.
+// columnsOf returns the types of the event's key and payload columns. An event without that
+// information is treated as if both were text.
 func columnsOf(e *event.Event) event.ColumnTypes {
 	if e.Columns == nil {
 		return event.ColumnTypes{}
@@ -77,12 +84,12 @@ func columnsOf(e *event.Event) event.ColumnTypes {
 	return *e.Columns
 }
 
-// unused returns the free part of f.values. Appending to the whole would copy it, while earlier
-// events keep every copy alive.
+// unused returns the free end of the buffer f.values, to append one value to. Appending to the
+// whole buffer would copy it as it grows, while earlier events keep every old copy alive.
 func (f *framer) unused() []byte { return f.values[len(f.values):] }
 
-// keep takes what was appended to the result of unused. If a small value did not fit there, the
-// next ones get a larger buffer.
+// keep reserves the buffer space of a value that was appended to f.unused(), and returns the value.
+// If a small value did not fit, it allocates a larger buffer for the next ones.
 func (f *framer) keep(value []byte) []byte {
 	switch end := len(f.values) + len(value); {
 	case end <= cap(f.values):
@@ -93,8 +100,8 @@ func (f *framer) keep(value []byte) []byte {
 	return slices.Clip(value)
 }
 
-// scalarAvro frames content by the topic's subject with that suffix. what names the content in a
-// refusal.
+// scalarAvro encodes content as a single Avro value in the registry's wire format. The schema's
+// subject is the topic plus suffix. what is "key" or "payload", for error messages.
 func (f *framer) scalarAvro(ctx context.Context, e *event.Event, what, suffix string, content []byte) ([]byte, *event.Outcome) {
 	at := lookupKey{topic: cmp.Or(e.Topic, f.settings.Topic), scalarSuffix: suffix}
 	found := f.lookups[at]
@@ -111,11 +118,12 @@ func (f *framer) scalarAvro(ctx context.Context, e *event.Event, what, suffix st
 		case err == nil:
 			return f.keep(values), nil
 		case !found.isFresh:
-			f.refresh(ctx, found) // See invariant 3.
+			f.refresh(ctx, found) // The cached schema may be outdated (invariant 3).
 		case found.failure != nil:
 			return nil, wait(e, found.failure)
 		default:
-			return nil, reject(fmt.Sprintf("the %s does not fit schema %d of subject %q: %v", what, found.schema.ID, found.key.Subject, err))
+			return nil, reject(fmt.Sprintf("the %s does not fit schema %d of subject %q: %v",
+				what, found.schema.ID, found.key.Subject, err))
 		}
 	}
 	return nil, wait(e, found.failure)

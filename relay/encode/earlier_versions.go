@@ -10,23 +10,23 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// recentFor is how long a read of a subject's versions serves further batches. Without it, an
+// recentFor is how long later batches reuse a fetched list of a subject's versions. Without it, an
 // application that still writes an earlier version would cause requests for each of its commits.
 const recentFor = 2 * time.Second
 
-// schemaSource gives the schema of a key that was read at or after notBefore.
+// schemaSource looks up a schema. The result must have been fetched at or after notBefore.
 type schemaSource func(key registry.Key, notBefore time.Time) (*registry.Schema, *registry.Failure)
 
-// mayBeOfEarlierVersion takes the error of the latest version. An earlier version would pass a
-// wrong value in a member that it does not know, so such a payload gets none. A repeat is the
-// exception: its events have passed once and may be in the topic, where a refusal would leave them
-// in doubt.
+// mayBeOfEarlierVersion reports whether to try earlier schema versions, given the error from the
+// latest one. A payload with a wrong value is not tried, because an earlier version that lacks the
+// field might let it through. A repeated batch is always tried: its events were accepted once and
+// may be in the topic, so a refusal would leave them in doubt.
 func (f *framer) mayBeOfEarlierVersion(misfit error) bool {
 	return f.isRepeat || registry.OnlyMembersDiffer(misfit)
 }
 
-// tryRecentEarlierVersions sends no request. It does nothing unless the latest version and the list
-// of versions are recent.
+// tryRecentEarlierVersions tries to encode the payload with a cached earlier version, and sends no
+// request. It does nothing unless the latest version and the list of versions are recent.
 func (f *framer) tryRecentEarlierVersions(e *event.Event, latest *lookup, recordName string) (isFramed bool) {
 	notBefore := f.began.Add(-recentFor)
 	if recent, _ := f.registry.Cached(latest.key, notBefore); recent == nil || recent.ID != latest.schema.ID || !recent.AllowsEarlier {
@@ -36,9 +36,12 @@ func (f *framer) tryRecentEarlierVersions(e *event.Event, latest *lookup, record
 	return isFramed
 }
 
-// tryEarlierVersions needs a latest version that was read after the claim. A failure is always an
-// outage, because the version that cannot be read may be the one that fits.
-func (f *framer) tryEarlierVersions(ctx context.Context, e *event.Event, latest *lookup, recordName string) (isFramed bool, _ *registry.Failure) {
+// tryEarlierVersions tries to encode the payload with earlier schema versions, and fetches them if
+// needed. latest must have been read after the claim. Any failed read counts as an outage, because
+// the unreadable version may be the one that fits.
+func (f *framer) tryEarlierVersions(
+	ctx context.Context, e *event.Event, latest *lookup, recordName string,
+) (isFramed bool, _ *registry.Failure) {
 	read := func(key registry.Key, notBefore time.Time) (*registry.Schema, *registry.Failure) {
 		return f.read(ctx, key, notBefore)
 	}
@@ -49,8 +52,9 @@ func (f *framer) tryEarlierVersions(ctx context.Context, e *event.Event, latest 
 	return isFramed, nil
 }
 
-// frameWithEarlierVersion takes the newest version that fits. Only the list must be read since
-// listedSince, because versions do not change.
+// frameWithEarlierVersion encodes the payload with the newest earlier version that fits. The list
+// of versions must have been read since listedSince. The versions themselves never change, so any
+// cached copy will do.
 func (f *framer) frameWithEarlierVersion(
 	e *event.Event, latest *lookup, recordName string, source schemaSource, listedSince time.Time,
 ) (isFramed bool, _ *registry.Failure) {

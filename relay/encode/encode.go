@@ -14,22 +14,24 @@ type Encoder struct {
 	settings settings.Settings
 	columns  []settings.MappedColumn
 	registry *registry.Registry
-	// events and values are the memory of the current batch, which the next batch reuses.
+	// events and values are buffers for the current batch's events and their encoded bytes. The next
+	// batch reuses them.
 	events []event.Event
 	values []byte
-	// keyJSON and valueJSON keep the envelopes of their columns.
+	// keyJSON and valueJSON write Kafka Connect's JSON, and cache the schema of their column.
 	keyJSON, valueJSON connectJSON
 	// isNoted has the topics that noteBareKey has seen.
 	isNoted map[string]bool
 }
 
-// maxReusedBytes bounds the values that an encoder keeps between batches.
+// maxReusedBytes is the size of the largest buffer that an encoder keeps between batches.
 const maxReusedBytes = 2 << 20
 
 // IsNeeded is false if the settings ask for events to be published as they are stored.
 func IsNeeded(s settings.Settings) bool {
-	return s.SchemaRegistry != nil || s.CloudEvents != nil || s.Encoding != (settings.Encoding{}) || hasTimeColumn(s) ||
-		len(s.TableMapping().EncoderColumns) > 0
+	encodesData := s.SchemaRegistry != nil || s.Encoding != (settings.Encoding{})
+	setsHeaders := s.CloudEvents != nil || hasTimeColumn(s)
+	return encodesData || setsHeaders || len(s.TableMapping().EncoderColumns) > 0
 }
 
 // New returns an encoder for one worker. schemas is nil without a schema registry.
@@ -42,7 +44,7 @@ func (enc *Encoder) Encode(ctx context.Context, b event.Batch, deadline *event.D
 	enc.events = append(enc.events[:0], b.Events...)
 	enc.values = enc.encodeAll(ctx, deadline, b.IsRepeat())
 	b.Events = enc.events
-	mustWait := b.IsRepeat() && slices.ContainsFunc(b.Events, waitsForOutage) // See invariant 4.
+	mustWait := b.IsRepeat() && slices.ContainsFunc(b.Events, waitsForOutage) // A repeat must be complete (invariant 4).
 	return b, !mustWait
 }
 
@@ -60,7 +62,8 @@ func (enc *Encoder) Release(outcomes []event.Outcome) {
 
 func waitsForOutage(e event.Event) bool { return e.Refusal != nil && e.Refusal.RetryAfter > 0 }
 
-// encodeAll returns the memory of the encoded keys and values.
+// encodeAll encodes enc.events in place, and sets Refusal on those that cannot be encoded. It
+// returns the buffer that holds the encoded keys and values, for reuse by the next batch.
 func (enc *Encoder) encodeAll(ctx context.Context, deadline *event.Deadline, isRepeat bool) (values []byte) {
 	framer := enc.newFramer(deadline, isRepeat)
 	formatsTime := enc.settings.CloudEvents != nil || hasTimeColumn(enc.settings)
@@ -96,7 +99,8 @@ func (enc *Encoder) columnValue(e *event.Event, role string) string {
 	return ""
 }
 
-// valueOf is empty if the event has no such value.
+// valueOf returns the value of the column, header or constant that from names, or "" if the event
+// has none.
 func (enc *Encoder) valueOf(e *event.Event, from *settings.ValueSource, role string) string {
 	switch {
 	case from == nil:

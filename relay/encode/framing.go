@@ -16,14 +16,15 @@ import (
 )
 
 const (
-	// readTime is how long a batch starts reads of schemas. Events that need more wait, so that the
-	// others are published.
+	// readTime is the period in which a batch may start requests for schemas. After it, events that
+	// need another request are retried later, so that the rest can be published.
 	readTime = 2 * time.Second
 	// Events wait for a quarter of their age during an outage, within these bounds.
 	minRetryAfter, maxRetryAfter = 2 * time.Second, 30 * time.Second
 )
 
-// framer frames the payloads of one batch.
+// framer encodes the keys and payloads of one batch. To frame a value is to put it into the
+// registry's wire format: a zero byte, the schema's id, and the encoded value.
 type framer struct {
 	*Encoder
 
@@ -33,16 +34,16 @@ type framer struct {
 	isRepeat bool
 	// firstRead is when the batch first needed a schema that was not cached.
 	firstRead time.Time
-	// lookups has the batch's answer for each schema, so that it asks at most twice.
+	// lookups caches the result for each schema, so that a batch asks for it at most twice.
 	lookups map[lookupKey]*lookup
 	values  []byte
 }
 
-// lookupKey has an id, or the parts of a subject.
+// lookupKey identifies a schema within a batch, by its id or by the parts of its subject's name.
 type lookupKey struct {
 	topic, recordName string
 	id                int
-	// scalarSuffix ends the subject of a key, or of a payload that travels as one string.
+	// scalarSuffix is the subject's suffix when a key or payload is encoded as a single Avro value.
 	scalarSuffix string
 }
 
@@ -50,7 +51,7 @@ type lookup struct {
 	key     registry.Key
 	schema  *registry.Schema
 	failure *registry.Failure
-	// isFresh is set if the answer is from after the claim.
+	// isFresh is set once the lookup has been refreshed after the batch was claimed.
 	isFresh bool
 }
 
@@ -66,7 +67,8 @@ func (enc *Encoder) newFramer(deadline *event.Deadline, isRepeat bool) *framer {
 	return f
 }
 
-// frame replaces the payload, or returns why the event is not sent.
+// frame puts the payload into the registry's wire format, unless the application has already done
+// so. It returns a refusal if the event cannot be sent.
 func (f *framer) frame(ctx context.Context, e *event.Event, recordName string) *event.Outcome {
 	if e.Payload == nil {
 		return nil
@@ -87,20 +89,23 @@ func (f *framer) frame(ctx context.Context, e *event.Event, recordName string) *
 	case !isUnknownID(known.failure):
 		return wait(e, known.failure)
 	}
-	return cmp.Or(f.waitIfHidden(ctx, e, recordName, known.failure), reject("the payload begins with a zero byte, but not with the id of a "+
-		"schema that the registry shows to this login; for unframed Avro, set schemaRegistry.avroInput to Binary"))
+	const reason = "the payload begins with a zero byte, but not with the id of a schema that the registry shows to this login; " +
+		"for unframed Avro, set schemaRegistry.avroInput to Binary"
+	return cmp.Or(f.waitIfHidden(ctx, e, recordName, known.failure), reject(reason))
 }
 
-// frameUnlessFramed tries both readings, because unframed Avro can begin with a zero too.
+// frameUnlessFramed handles binary Avro that looks framed already. Unframed Avro can begin with a
+// zero byte too, so it tries both interpretations, and rejects a payload that is valid in both.
 func (f *framer) frameUnlessFramed(ctx context.Context, e *event.Event, recordName string, id int) *event.Outcome {
 	framed := *e
 	refusal := f.encode(ctx, &framed, recordName)
-	// Earlier versions have lower ids. Asking for higher ones would cost a request for each unframed
-	// payload.
+	// If the payload is valid unframed, only ids up to that of its subject's schema are looked up,
+	// which covers the earlier versions. Looking up higher ids would cost a request for each payload.
 	if ownID, _ := registry.FramedID(framed.Payload); refusal != nil || id <= ownID {
 		switch known := f.lookUpID(ctx, id); {
 		case known.failure == nil && known.schema.Frames(e.Payload) && refusal == nil:
-			return reject("the payload is valid both as framed and as unframed Avro; if the application frames it, remove schemaRegistry.avroInput")
+			return reject("the payload is valid both as framed and as unframed Avro; " +
+				"if the application frames it, remove schemaRegistry.avroInput")
 		case known.failure == nil && known.schema.Frames(e.Payload):
 			return nil
 		case known.failure == nil:
@@ -126,9 +131,9 @@ func (f *framer) lookUpID(ctx context.Context, id int) *lookup {
 // access control, Redpanda's is 403.
 func isUnknownID(failure *registry.Failure) bool { return !failure.IsOutage || failure.IsForbidden }
 
-// waitIfHidden returns nil if the payload is to blame for its unknown id. A registry gives the same
-// answer for the id of a subject that it hides from the login, so the event's own subject must be
-// readable.
+// waitIfHidden returns a retry if a missing permission may explain why the payload's schema id is
+// unknown, and nil if the payload is at fault. A registry answers alike for missing and hidden ids,
+// so this checks whether the event's own subject is readable.
 func (f *framer) waitIfHidden(ctx context.Context, e *event.Event, recordName string, unknownID *registry.Failure) *event.Outcome {
 	own, noSubject := f.lookUpSubject(ctx, e, recordName)
 	if noSubject == nil {
@@ -138,14 +143,17 @@ func (f *framer) waitIfHidden(ctx context.Context, e *event.Event, recordName st
 		}
 	}
 	// The id may be that of another subject, so the retries leave time for a grant.
-	if unknownID.IsForbidden || unknownID.MayBeHidden && noSubject != nil {
-		return &event.Outcome{Kind: event.RetriableError, Reason: unknownID.Err.Error() + ": its id is unknown, or this login may not read its subject"}
+	if unknownID.IsForbidden || (unknownID.MayBeHidden && noSubject != nil) {
+		return &event.Outcome{
+			Kind:   event.RetriableError,
+			Reason: unknownID.Err.Error() + ": its id is unknown, or this login may not read its subject",
+		}
 	}
 	return nil
 }
 
-// subjectName is stricter than registries, whose servers and proxies differ in how they treat other
-// characters in a path.
+// subjectName matches the subject names that relays accept. It is stricter than registries, whose
+// servers and proxies differ in how they treat other characters in a path.
 var subjectName = regexp.MustCompile(`^\.*[\w$-][\w$.-]*$`)
 
 const maxSubjectBytes = 500
@@ -197,18 +205,22 @@ func (f *framer) encode(ctx context.Context, e *event.Event, recordName string) 
 	return reject(fmt.Sprintf("the payload does not fit schema %d of subject %q: %v", found.schema.ID, found.key.Subject, err))
 }
 
-// leaveUnframed serves a CloudEvent in structured mode, whose SDKs cannot read a frame. The event
-// needs no subject, but it waits for one that cannot be read or used, because that subject may
-// demand encryption.
+// leaveUnframed lets a CloudEvent in structured mode pass unchanged, because the SDKs cannot read
+// the wire format. The event needs no subject. It still waits if its subject cannot be read or
+// used, because that subject may demand encryption.
 func (f *framer) leaveUnframed(ctx context.Context, e *event.Event, recordName string) *event.Outcome {
 	found, noSubject := f.lookUpSubject(ctx, e, recordName)
-	if noSubject != nil || found.schema != nil || found.failure.Code == problem.SubjectMissing && !found.failure.IsOutage {
+	if noSubject != nil || found.schema != nil {
+		return nil
+	}
+	if found.failure.Code == problem.SubjectMissing && !found.failure.IsOutage {
 		return nil
 	}
 	return wait(e, found.failure)
 }
 
-// tryEncode does nothing without a schema.
+// tryEncode replaces the payload with its framed encoding, and updates the content type. It does
+// nothing without a schema.
 func (f *framer) tryEncode(e *event.Event, schema *registry.Schema, recordName string) error {
 	if schema == nil {
 		return nil
@@ -233,7 +245,8 @@ func (f *framer) lookUp(ctx context.Context, at lookupKey, key registry.Key) *lo
 	return f.lookups[at]
 }
 
-// refresh keeps the cached schema during an outage, for the other events of the batch.
+// refresh updates a lookup from the registry, at most once per batch. It keeps the cached schema
+// during an outage, for the other events of the batch.
 func (f *framer) refresh(ctx context.Context, found *lookup) {
 	if found.isFresh {
 		return
@@ -245,7 +258,8 @@ func (f *framer) refresh(ctx context.Context, found *lookup) {
 	}
 }
 
-// read gives a cached answer without the cost of a context.
+// read returns a schema from the cache, or else from the registry while the batch has time left.
+// Checking the cache first saves the cost of creating a context.
 func (f *framer) read(ctx context.Context, key registry.Key, notBefore time.Time) (*registry.Schema, *registry.Failure) {
 	schema, failure := f.registry.Cached(key, notBefore)
 	if schema != nil || failure != nil {
@@ -260,11 +274,13 @@ func (f *framer) read(ctx context.Context, key registry.Key, notBefore time.Time
 	return f.registry.Read(ctx, key, notBefore)
 }
 
-// wait retries the event. That counts as an attempt unless the cause is an outage.
+// wait returns the outcome that retries an event whose schema is unavailable. The retry counts as
+// an attempt unless the cause is an outage.
 func wait(e *event.Event, failure *registry.Failure) *event.Outcome {
 	outcome := &event.Outcome{Kind: event.RetriableError, Reason: failure.Err.Error()}
 	if failure.IsOutage {
-		outcome.Reason, outcome.RetryAfter = "the event's schema cannot be read now: "+outcome.Reason, min(max(e.Age/4, minRetryAfter), maxRetryAfter)
+		outcome.Reason = "the event's schema cannot be read now: " + outcome.Reason
+		outcome.RetryAfter = min(max(e.Age/4, minRetryAfter), maxRetryAfter)
 	}
 	return outcome
 }

@@ -15,15 +15,17 @@ const traceParentHeader = "traceparent"
 // The limits are far above W3C's, which are 8 KiB and 64 members for baggage.
 const maxTraceContextBytes, maxTraceContextFields = 64 << 10, 256
 
-// addTraceContext adds the fields of a column's context as headers, unless the event has a context
-// of its own. A context that is malformed or past the limits is left out: a trace is not worth an
+// addTraceContext adds the trace context from a column as headers, unless the event already has a
+// traceparent. A malformed or oversized context is left out, because tracing must not fail an
 // event.
 func addTraceContext(e *event.Event, column string) {
 	if column == "" || len(column) > maxTraceContextBytes || len(e.HeaderValue(traceParentHeader)) > 0 {
 		return
 	}
 	fields := parseTraceContext(strings.TrimSpace(column))
-	if parent, has := fields[traceParentHeader]; has && !traceParent.MatchString(parent) || len(fields) > maxTraceContextFields {
+	parent, hasParent := fields[traceParentHeader]
+	isMalformed := hasParent && !traceParent.MatchString(parent)
+	if isMalformed || len(fields) > maxTraceContextFields {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
@@ -35,8 +37,11 @@ func addTraceContext(e *event.Event, column string) {
 
 var (
 	traceParent = regexp.MustCompile(`^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
-	// propagationHeader has those of W3C, Zipkin, Jaeger, Datadog and X-Ray.
-	propagationHeader = regexp.MustCompile(`(?i)^(traceparent|tracestate|baggage|b3|uber-trace-id|x-amzn-trace-id|(x-b3|uberctx|x-datadog)-[\w-]+)$`)
+	// propagationHeader matches the names of the tracing headers of W3C, Zipkin, Jaeger, Datadog and
+	// X-Ray.
+	propagationHeader = regexp.MustCompile(
+		`(?i)^(traceparent|tracestate|baggage|b3|uber-trace-id|x-amzn-trace-id|(x-b3|uberctx|x-datadog)-[\w-]+)$`,
+	)
 )
 
 func parseTraceContext(text string) (fields map[string]string) {
@@ -54,14 +59,13 @@ func parseTraceContext(text string) (fields map[string]string) {
 	}
 }
 
-// propertyEscapes are those that Java's Properties.store writes for the printable ASCII of a trace
-// context.
+// propertyEscapes undoes the escapes that Java's Properties.store writes for printable ASCII.
 var propertyEscapes = strings.NewReplacer(`\=`, `=`, `\:`, `:`, `\#`, `#`, `\!`, `!`, `\ `, ` `, `\\`, `\`)
 
 func parseProperties(text string) map[string]string {
 	fields := map[string]string{}
 	for line := range strings.Lines(text) {
-		if name, value, found := strings.Cut(line, "="); found { // A comment gives no valid name.
+		if name, value, found := strings.Cut(line, "="); found { // Comment lines are dropped later, as unknown headers.
 			fields[strings.TrimSpace(name)] = propertyEscapes.Replace(strings.TrimSpace(value))
 		}
 	}

@@ -71,7 +71,8 @@ type Row struct {
 
 // Digest computes Row.Digest.
 func Digest(eventID string, keyHash int64) uint32 {
-	id := unsafe.Slice(unsafe.StringData(eventID), len(eventID))  //nolint:gosec // The checksum only reads, and a conversion would allocate.
+	//nolint:gosec // The checksum only reads, and a conversion would allocate.
+	id := unsafe.Slice(unsafe.StringData(eventID), len(eventID))
 	return uint32(keyHash)<<16 | crc32.ChecksumIEEE(id)&eventBits //nolint:gosec // Any bits serve.
 }
 
@@ -159,7 +160,8 @@ func DecodeEntry(stored []byte) (*Entry, error) {
 	for range d.length() {
 		p := event.Part{Topic: d.text()}
 		copy(p.TopicID[:], d.text())
-		p.Partition, p.Producer, p.FirstSequence = int32(d.number()), d.producer(), int32(d.number()) //nolint:gosec // They were written as such.
+		//nolint:gosec // They were written as such.
+		p.Partition, p.Producer, p.FirstSequence = int32(d.number()), d.producer(), int32(d.number())
 		p.IsCompressed = d.number() == 1
 		e.Parts, e.Rows = append(e.Parts, p), append(e.Rows, d.rows())
 	}

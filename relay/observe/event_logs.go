@@ -13,13 +13,13 @@ import (
 
 const (
 	eventLinesPerMinute = 100
-	// retryLinesPerCause names a few examples. A topic that refuses everything has one cause for all
-	// its events.
+	// retryLinesPerCause is how many retried events are logged per minute for one topic and reason. A
+	// few examples are enough, because a topic that refuses everything gives the same reason for all.
 	retryLinesPerCause = 3
 )
 
-// eventLog names single events. Each kind of line has its own limit, so that retries cannot hide a
-// FAILED event.
+// eventLog logs individual events that fail, are retried or are sent alone. Each kind of line has
+// its own rate limit, so that retries cannot hide a FAILED event.
 type eventLog struct {
 	log                       *slog.Logger
 	defaultTopic              string
@@ -44,7 +44,8 @@ func logEvents(log *slog.Logger, defaultTopic string) pipeline.Observer {
 	}
 }
 
-// poisonFailed names no topic: reading the row may be what crashes relays.
+// poisonFailed logs poison events that were marked FAILED. It omits their topic, because reading
+// the row may be what crashes relays.
 func (l *eventLog) poisonFailed(events []event.Event) {
 	lines := 0
 	for _, e := range events {
@@ -71,7 +72,7 @@ func (l *eventLog) unclaimable(rows []event.UnclaimableRow) {
 	}
 }
 
-// claimed names a suspected poison event before it is sent, because the relay may not survive it.
+// claimed logs a suspected poison event before it is sent, because sending it may crash the relay.
 func (l *eventLog) claimed(b event.Batch) {
 	if !b.Isolated || len(b.Events) == 0 {
 		return
@@ -108,10 +109,11 @@ func (l *eventLog) leftOut(lines int) {
 }
 
 func (l *eventLog) about(e event.Event) *slog.Logger {
-	return l.log.With("id", shortened(e.Row), "eventID", shortened(e.ID), "topic", shortened(cmp.Or(e.Topic, l.defaultTopic)), "attempt", e.Attempts)
+	return l.log.With("id", shortened(e.Row), "eventID", shortened(e.ID),
+		"topic", shortened(cmp.Or(e.Topic, l.defaultTopic)), "attempt", e.Attempts)
 }
 
-// shortened bounds a value from a row. Every legal topic name fits.
+// shortened truncates a row's value for the log. Every legal topic name fits.
 func shortened(text string) string { return fmt.Sprintf("%.256s", text) }
 
 // LogInterference returns a function that warns of rows which were changed or deleted while their
@@ -160,7 +162,8 @@ func idsInLine(ids []string) int {
 	return len(ids)
 }
 
-// lineLimit allows eventLinesPerMinute lines in the minute that begins with the first.
+// lineLimit is a rate limit of eventLinesPerMinute log lines. Each minute starts with its first
+// line.
 type lineLimit struct {
 	mu      sync.Mutex
 	since   time.Time
@@ -172,7 +175,8 @@ type lineCause struct{ topic, reason string }
 
 func (l *lineLimit) allow() bool { return l.allowFor(lineCause{}, eventLinesPerMinute) }
 
-// allowFor also limits the lines of one cause, so that it cannot hide other causes.
+// allowFor reports whether a line may be logged, and counts it if so. It allows perMinute lines for
+// each cause, so that one cause cannot hide the others.
 func (l *lineLimit) allowFor(cause lineCause, perMinute int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -187,8 +191,8 @@ func (l *lineLimit) allowFor(cause lineCause, perMinute int) bool {
 	return true
 }
 
-// repeatedLine writes a line at once, and then the sums of its repeats once a minute. The sums of a
-// relay's last minute are only in its metrics.
+// repeatedLine aggregates a recurring log line. It writes the first occurrence at once, and then
+// the summed counts once a minute. Counts that are pending at shutdown appear only in the metrics.
 type repeatedLine struct {
 	write func(counts []int)
 
@@ -211,7 +215,8 @@ func (r *repeatedLine) add(counts ...int) {
 	}
 }
 
-// flush needs mu.
+// flush writes the pending sums, if any, and then schedules the next flush. The caller must hold
+// mu.
 func (r *repeatedLine) flush() {
 	r.isWaiting = r.sums != nil
 	if !r.isWaiting {

@@ -19,7 +19,7 @@ type histogram struct {
 	max     int64
 }
 
-// milliseconds rounds up.
+// milliseconds converts a duration to milliseconds, rounding up.
 func milliseconds(d time.Duration) int64 { return int64((d + time.Millisecond - 1) / time.Millisecond) }
 
 func histogramOf(took time.Duration) (s histogram) {
@@ -40,7 +40,7 @@ func (s *histogram) add(o *histogram) {
 	s.max = max(s.max, o.max)
 }
 
-// percentile returns the upper bound of the bucket that contains it.
+// percentile estimates the p-th percentile as the upper bound of its bucket.
 func (s *histogram) percentile(p int64) int64 {
 	rest := (int64(s.count)*p + 99) / 100
 	for i, end := range bucketBounds {

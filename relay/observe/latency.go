@@ -8,8 +8,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// latencyBounds are in seconds. They are closest where the median of a healthy fleet lies, and
-// reach to a day's outage.
+// latencyBounds are the buckets of the latency histogram, in seconds. They are finest around the
+// median of a healthy fleet, and reach up to an outage of one day.
 var latencyBounds = []float64{
 	0.001, 0.002, 0.005, 0.01, 0.015, 0.02, 0.03, 0.05, 0.1, 0.2, 0.5,
 	1, 2, 5, 10, 30, 60, 2 * 60, 5 * 60, 15 * 60, 3600, 6 * 3600, 24 * 3600,

@@ -15,14 +15,18 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// minLoggedStall is above the stalls that ordinary CPU throttling causes.
+// minLoggedStall is the shortest process stall that is logged. It is above the stalls that ordinary
+// CPU throttling causes.
 const minLoggedStall = 2 * time.Second
 
 // Logs returns an observer that logs problems and recoveries. It never logs a payload, key or
 // credential.
 func Logs(log *slog.Logger, defaultTopic string) pipeline.Observer {
-	return pipeline.Observers(logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log), logAudit(log),
-		logRegistry(log), logUnpublished(log), logUnrecorded(log), logRole(log), logExpiredClaims(log), logTakenShards(log), logResumption(log))
+	return pipeline.Observers(
+		logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log),
+		logAudit(log), logRegistry(log), logUnpublished(log), logUnrecorded(log), logRole(log),
+		logExpiredClaims(log), logTakenShards(log), logResumption(log),
+	)
 }
 
 // logEachBatch logs the size and duration of each step of a batch, but no key or payload. An idle
@@ -64,16 +68,17 @@ func logBatches(log *slog.Logger) pipeline.Observer {
 	}
 }
 
-// staleLinesPerMinute allows a line for each batch that a relay has in flight when it loses its
-// claims, several times over.
+// staleLinesPerMinute limits the log lines about batches whose claim was lost. It allows a line for
+// each batch that a relay has in flight when it loses its claims, several times over.
 const staleLinesPerMinute = 20
 
-// logUnrecorded sums up the outcomes that were not recorded, which recur while the application
-// changes or deletes rows. A batch with stale rows has its own line, because its time explains
-// duplicates.
+// logUnrecorded logs batches whose outcomes were not all recorded. It aggregates them, because they
+// recur while the application changes or deletes rows. A batch with stale rows gets its own line,
+// whose timestamp helps to explain duplicates.
 func logUnrecorded(log *slog.Logger) pipeline.Observer {
 	write := func(counts []int) {
-		log.Warn("batch not fully recorded as sent", "failed", counts[0], "stale", counts[1], "alreadyMine", counts[2], "overtaken", counts[3])
+		log.Warn("batch not fully recorded as sent",
+			"failed", counts[0], "stale", counts[1], "alreadyMine", counts[2], "overtaken", counts[3])
 	}
 	sums, staleLines := &repeatedLine{write: write}, &lineLimit{}
 	return func(notice pipeline.Notice) {
@@ -90,8 +95,9 @@ func logUnrecorded(log *slog.Logger) pipeline.Observer {
 	}
 }
 
-// logUnpublished sums up refusals, which recur with every retry while claims go on. A batch with an
-// unknown outcome has its own line, because its time explains duplicates.
+// logUnpublished logs batches that were not fully published. It aggregates refusals, because they
+// recur with every retry. A batch with an unknown outcome gets its own line, whose timestamp helps
+// to explain duplicates.
 func logUnpublished(log *slog.Logger) pipeline.Observer {
 	write := func(counts []int, more ...any) {
 		var attributes []any
@@ -111,7 +117,8 @@ func logUnpublished(log *slog.Logger) pipeline.Observer {
 			return
 		}
 		counts := []int{
-			1, len(n.Batch.Events), kinds[event.Published], kinds[event.RetriableError], kinds[event.PermanentError], kinds[event.Unsent], kinds[event.Unknown],
+			1, len(n.Batch.Events), kinds[event.Published],
+			kinds[event.RetriableError], kinds[event.PermanentError], kinds[event.Unsent], kinds[event.Unknown],
 		}
 		if kinds[event.Unknown] > 0 {
 			write(counts, "took", n.Took.String())
@@ -121,7 +128,8 @@ func logUnpublished(log *slog.Logger) pipeline.Observer {
 	}
 }
 
-// countKinds counts every event that may be sent twice as unknown, also a postponed one.
+// countKinds counts outcomes by kind. An event that may have reached the broker counts as unknown,
+// even if it was postponed.
 func countKinds(outcomes []event.Outcome) map[event.OutcomeKind]int {
 	kinds := map[event.OutcomeKind]int{}
 	for _, o := range outcomes {
@@ -135,8 +143,12 @@ func countKinds(outcomes []event.Outcome) map[event.OutcomeKind]int {
 }
 
 func logHealth(log *slog.Logger) pipeline.Observer {
-	var hasFailed sync.Map // by dependency; a circuit breaker also resets after its first check
-	var logged sync.Map    // the cause by dependency, until it recovers; Steady passes on each trip
+	// hasFailed holds the dependencies that have ever failed. It distinguishes a recovery from the
+	// reset that follows a circuit breaker's first check.
+	var hasFailed sync.Map
+	// logged holds the last logged cause of each failing dependency, so that repeated trips with the
+	// same cause are logged once.
+	var logged sync.Map
 	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {
 		case pipeline.BreakerTripped:
@@ -167,7 +179,9 @@ func logHealth(log *slog.Logger) pipeline.Observer {
 			if n.Working {
 				log.Info("new rows arrive with a notification")
 			} else {
-				log.Warn("new rows arrive without a notification, polling instead", "remedy", "insert through the table itself, with its trigger enabled and no lock_timeout; with wakeUp.mode Notify, add a trigger that notifies wakeUp.channel")
+				log.Warn("new rows arrive without a notification, polling instead",
+					"remedy", "insert through the table itself, with its trigger enabled and no lock_timeout; "+
+						"with wakeUp.mode Notify, add a trigger that notifies wakeUp.channel")
 			}
 		case pipeline.ProcessStalled:
 			if n.Duration >= minLoggedStall {
@@ -177,7 +191,8 @@ func logHealth(log *slog.Logger) pipeline.Observer {
 	}
 }
 
-// logBrokerLimits gets its notices from one goroutine.
+// logBrokerLimits logs refusing topics and throttling by the broker. It needs no lock, because it
+// gets its notices from one goroutine.
 func logBrokerLimits(log *slog.Logger) pipeline.Observer {
 	var (
 		refusing       map[string]pipeline.RefusingTopic
@@ -191,20 +206,24 @@ func logBrokerLimits(log *slog.Logger) pipeline.Observer {
 		case pipeline.Throttled:
 			if time.Since(throttleLogged) >= time.Minute {
 				throttleLogged = time.Now()
-				log.Warn("broker throttles the relay, quota exceeded", "remedy", "raise producer_byte_rate or request_percentage for the relays' user or client id")
+				log.Warn("broker throttles the relay, quota exceeded",
+					"remedy", "raise producer_byte_rate or request_percentage for the relays' user or client id")
 			}
 		}
 	}
 }
 
-func logRefusals(log *slog.Logger, limit *lineLimit, before map[string]pipeline.RefusingTopic, topics []pipeline.RefusingTopic) map[string]pipeline.RefusingTopic {
+func logRefusals(
+	log *slog.Logger, limit *lineLimit, before map[string]pipeline.RefusingTopic, topics []pipeline.RefusingTopic,
+) map[string]pipeline.RefusingTopic {
 	now := make(map[string]pipeline.RefusingTopic, len(topics))
 	for _, t := range topics {
 		now[t.Topic] = t
 		switch {
 		case reflect.DeepEqual(before[t.Topic], t) || !limit.allow():
 		case t.Partitions != nil:
-			log.Warn("partitions refuse records, other partitions continue", "topic", t.Topic, "partitions", t.Partitions, "code", t.Code, "cause", t.Cause)
+			log.Warn("partitions refuse records, other partitions continue",
+				"topic", t.Topic, "partitions", t.Partitions, "code", t.Code, "cause", t.Cause)
 		default:
 			log.Warn("topic refuses records, other topics continue", "topic", t.Topic, "code", t.Code, "cause", t.Cause)
 		}
@@ -217,7 +236,8 @@ func logRefusals(log *slog.Logger, limit *lineLimit, before map[string]pipeline.
 	return now
 }
 
-// logRegistry gets its notices one at a time.
+// logRegistry logs failures and recoveries of the schema registry. It needs no lock, because it
+// gets its notices one at a time.
 func logRegistry(log *slog.Logger) pipeline.Observer {
 	hasFailed := false
 	return func(notice pipeline.Notice) {
@@ -232,7 +252,8 @@ func logRegistry(log *slog.Logger) pipeline.Observer {
 	}
 }
 
-// logRole gets its notices from one goroutine.
+// logRole logs when the relay becomes a spare or stops being one. It needs no lock, because it gets
+// its notices from one goroutine.
 func logRole(log *slog.Logger) pipeline.Observer {
 	wasSpare := false
 	return func(notice pipeline.Notice) {
@@ -300,7 +321,8 @@ func logAudit(log *slog.Logger) pipeline.Observer {
 			log.Error("publishing has stopped", "symptom", n.Code,
 				"remedy", "this relay has no shards: look for the cause in the logs of the others")
 		case n.IsNotPublishing() && len(problem.Sessions(n.Details)) > 0:
-			log.Error("publishing has stopped", "symptom", n.Code, "cause", n.Cause, "sessions", strings.Join(problem.Sessions(n.Details), ", "))
+			log.Error("publishing has stopped", "symptom", n.Code, "cause", n.Cause,
+				"sessions", strings.Join(problem.Sessions(n.Details), ", "))
 		case n.IsNotPublishing() && n.Dependency != "":
 			log.Error("publishing has stopped", "symptom", n.Code, "cause", n.Cause, "dependency", n.Dependency)
 		case n.IsNotPublishing():

@@ -61,7 +61,8 @@ func NewMetrics() *Metrics {
 	m.unrecorded = m.counter("unrecorded_events_total", "Events whose outcome could not be recorded within the lease.")
 	m.abandoned = m.counter("abandoned_events_total", "Poison events marked FAILED after relays crashed repeatedly while publishing them.")
 	m.reclaimed = m.counter("reclaimed_events_total", "Claimed events whose previous lease had expired.")
-	m.suspected = m.counter("suspected_batches_total", "Batches that a healthy broker did not acknowledge; they may contain a poison event.")
+	m.suspected = m.counter("suspected_batches_total",
+		"Batches that a healthy broker did not acknowledge; they may contain a poison event.")
 	m.purged = m.counter("purged_rows_total", "Published rows that retention has deleted.")
 	m.wakeUps = m.counter("hinted_waits_total", "Wake-ups by a notification.")
 	m.stalled = m.counter("standstill_seconds_total", "Time lost to process stalls, counting the longest stall of each second.")
@@ -82,11 +83,14 @@ func NewMetrics() *Metrics {
 	m.shards.Set(math.NaN())
 	m.publishing = m.gauge("publishing", "1 if the audit of the table finds progress, 0 if publishing has stopped; NaN if unknown.")
 	m.publishing.Set(math.NaN())
-	m.inDoubt = m.gauge("events_in_doubt", "Events of the whole table that may have been published twice since its journal was created; NaN without delivery ExactlyOnce.")
+	m.inDoubt = m.gauge("events_in_doubt",
+		"Events of the whole table that may have been published twice since its journal was created; NaN without delivery ExactlyOnce.")
 	m.inDoubt.Set(math.NaN())
-	m.registryUp = m.gauge("schema_registry_up", "1 if the relay can read the schemas that it needs, 0 if not; NaN without a schema registry.")
+	m.registryUp = m.gauge("schema_registry_up",
+		"1 if the relay can read the schemas that it needs, 0 if not; NaN without a schema registry.")
 	m.registryUp.Set(math.NaN())
-	m.earlierVersions = m.counter("earlier_schema_version_events_total", "Events that were encoded with an earlier version of their subject, because they did not fit the latest.")
+	m.earlierVersions = m.counter("earlier_schema_version_events_total",
+		"Events that were encoded with an earlier version of their subject, because they did not fit the latest.")
 	m.spans = m.counters("spans_total", "Spans of sampled events, by export result.", "result", "exported", "dropped")
 	m.table = m.tableGauges()
 	m.findings = prometheus.NewGaugeVec(prometheus.GaugeOpts{
@@ -103,13 +107,15 @@ func NewMetrics() *Metrics {
 
 func (m *Metrics) tableGauges() tableGauges {
 	g := tableGauges{
-		sampledAt:      m.gauge("table_looked_at_timestamp_seconds", "Time of the backlog sample that the other table metrics show."),
-		oldestEligible: m.gauge("table_oldest_eligible_age_seconds", "The backlog age: how long the oldest event that can be published has waited; 0 without one."),
-		oldestUnsent:   m.gauge("table_oldest_unsent_age_seconds", "Age of the oldest row that is neither SENT nor FAILED; 0 when there is none."),
-		eligible:       m.gauge("table_eligible_rows", "Rows that could be claimed; counting stops at a cap."),
-		claimed:        m.gauge("table_claimed_rows", "Rows claimed by any relay; counting stops at a cap. 0 with claims by shard."),
-		expired:        m.gauge("table_expired_leases", "Rows with an expired lease that are not yet reclaimed; counting stops at a cap."),
-		failed:         m.gauge("table_failed_rows", "Rows that are FAILED; counting stops at a cap."),
+		sampledAt: m.gauge("table_looked_at_timestamp_seconds", "Time of the backlog sample that the other table metrics show."),
+		oldestEligible: m.gauge("table_oldest_eligible_age_seconds",
+			"The backlog age: how long the oldest event that can be published has waited; 0 without one."),
+		oldestUnsent: m.gauge("table_oldest_unsent_age_seconds",
+			"Age of the oldest row that is neither SENT nor FAILED; 0 when there is none."),
+		eligible: m.gauge("table_eligible_rows", "Rows that could be claimed; counting stops at a cap."),
+		claimed:  m.gauge("table_claimed_rows", "Rows claimed by any relay; counting stops at a cap. 0 with claims by shard."),
+		expired:  m.gauge("table_expired_leases", "Rows with an expired lease that are not yet reclaimed; counting stops at a cap."),
+		failed:   m.gauge("table_failed_rows", "Rows that are FAILED; counting stops at a cap."),
 	}
 	for _, unknown := range []prometheus.Gauge{g.sampledAt, g.oldestEligible, g.oldestUnsent, g.eligible, g.claimed, g.expired, g.failed} {
 		unknown.Set(math.NaN())
@@ -143,7 +149,7 @@ func (m *Metrics) Observe(notice pipeline.Notice) {
 		m.events.Set(float64(n.Events))
 		m.bytes.Set(float64(n.Bytes))
 	case pipeline.BreakerTripped:
-		if b := m.breakers[n.Dependency]; b != nil { // The schema registry has registryUp.
+		if b := m.breakers[n.Dependency]; b != nil { // The schema registry is shown by registryUp instead.
 			b.begin()
 		}
 	case pipeline.BreakerReset:
@@ -286,7 +292,8 @@ func (m *Metrics) newBreakerMetrics(s pipeline.Dependency) *breakerMetrics {
 	return p
 }
 
-// begin is also called while the breaker is tripped, when the reason changes.
+// begin records that the circuit breaker has tripped. It ignores further calls before end, which
+// occur when the cause changes.
 func (p *breakerMetrics) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -323,8 +330,8 @@ func (m *Metrics) counter(name, help string) prometheus.Counter {
 	return c
 }
 
-// counters has all values of its label from the start, so that a rate sees the
-// first event of each.
+// counters registers a counter with one label. It starts each of the label's values at zero, so
+// that rate() sees the first increment.
 func (m *Metrics) counters(name, help, label string, values ...string) *prometheus.CounterVec {
 	c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: metricsPrefix + name, Help: help}, []string{label})
 	for _, value := range values {
@@ -340,7 +347,7 @@ func (m *Metrics) gauge(name, help string) prometheus.Gauge {
 	return g
 }
 
-// histogram has buckets from half a millisecond to more than a minute.
+// histogram registers a histogram with buckets from half a millisecond to more than a minute.
 func (m *Metrics) histogram(name, help string) prometheus.Histogram {
 	const first, factor, count = 0.0005, 2, 18
 	h := prometheus.NewHistogram(prometheus.HistogramOpts{

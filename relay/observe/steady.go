@@ -9,8 +9,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// confirmRecoveryAfter is three times the longest wait of a circuit breaker, so a relay that still
-// fails does so within this time.
+// confirmRecoveryAfter is how long the database must go without a failure to count as recovered. It
+// is three times the longest wait of a circuit breaker, so a relay that still fails does so within
+// this time.
 const confirmRecoveryAfter = 15 * time.Second
 
 // Steady passes notices on, but withholds a recovery of the database that is not confirmed.
@@ -31,7 +32,8 @@ type steady struct {
 	cause problem.Problem
 	// resetAt is zero while the circuit breaker is tripped.
 	resetAt time.Time
-	// lastingSince is set while resets are withheld.
+	// lastingSince is when the failure was found to be persistent. While it is set, resets of the
+	// circuit breaker are not passed on.
 	lastingSince time.Time
 }
 
@@ -41,11 +43,13 @@ func (s *steady) observe(notice pipeline.Notice) {
 	}
 }
 
-// update passes on the database's trips and resets itself, so that the lock keeps them in order.
+// update tracks the database's circuit breaker. It forwards that breaker's notices itself, under
+// the lock, to keep them in order. It returns true for any other notice, which the caller forwards.
 func (s *steady) update(notice pipeline.Notice) (isOther bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.resetAt.IsZero() && (time.Since(s.resetAt) >= confirmRecoveryAfter || s.provesRecovery(notice)) {
+	isReset := !s.resetAt.IsZero()
+	if isReset && (time.Since(s.resetAt) >= confirmRecoveryAfter || s.provesRecovery(notice)) {
 		if !s.lastingSince.IsZero() {
 			s.next(pipeline.BreakerReset{Dependency: pipeline.Database, Downtime: s.resetAt.Sub(s.lastingSince)})
 		}
@@ -67,16 +71,18 @@ func (s *steady) update(notice pipeline.Notice) (isOther bool) {
 }
 
 func (s *steady) noteFailure(cause problem.Problem) {
+	isPersistent := isDiskFull(cause) || cause.Same(s.cause)
 	switch {
-	case cause.Code == problem.Unreachable: // The health check does prove a connection.
+	case cause.Code == problem.Unreachable: // A passed health check is proof enough that this is over.
 		s.lastingSince = time.Time{}
-	case s.lastingSince.IsZero() && (isDiskFull(cause) || cause.Same(s.cause)):
+	case isPersistent && s.lastingSince.IsZero():
 		s.lastingSince = time.Now()
 	}
 	s.cause, s.resetAt = cause, time.Time{}
 }
 
-// provesRecovery is false on a full disk, where a small batch can still fit into a page.
+// provesRecovery reports whether a notice shows that writes work again: a batch was recorded as
+// sent. That is no proof on a full disk, where a small batch can still fit into a page.
 func (s *steady) provesRecovery(notice pipeline.Notice) bool {
 	n, ok := notice.(pipeline.Settled)
 	return ok && n.Rows.Sent > 0 && !isDiskFull(s.cause)

@@ -18,25 +18,26 @@ type Tracker struct {
 	mu struct {
 		sync.Mutex
 		database, schema, table, broker health
-		// registry is nil until its first check. waitsForRegistry follows its circuit breaker.
+		// registry is the schema registry's health, or nil before its first check. waitsForRegistry is
+		// set while its circuit breaker is tripped.
 		registry         *health
 		waitsForRegistry bool
 		backlog          *event.Backlog
 		sampled          time.Time
 		inDoubt          *int64
-		// arrivals is per minute, between the last two samples; nil if unknown.
+		// arrivals is the number of inserts per minute between the last two samples, or nil if unknown.
 		arrivals   *float64
 		findings   []problem.Code
 		publishing report.Publishing
 		ownership  report.Ownership
-		// partitions of the fleet's topic; 0: unknown.
+		// partitions is the partition count of the fleet's topic, or 0 if unknown.
 		partitions     int
 		refusingTopics []report.RefusingTopic
 		collector      pipeline.CollectorJudged
 		credentials    map[report.Credentials]health
-		// newConnections is nil unless they fail.
+		// newConnections says why new connections fail. It is nil while they work.
 		newConnections *health
-		// listenErr is meaningful once listens is set.
+		// listens is set once the listener for notifications has reported. listenErr is its latest error.
 		listens       bool
 		listenErr     error
 		notifyMissing bool
@@ -185,7 +186,8 @@ const slowBatch = time.Second
 // a busy or slow one. Alone it only shows that the broker was slow for a moment.
 func (t *Tracker) busyWith(n pipeline.Settled) (busy time.Duration, published int64) {
 	now, from := time.Now(), n.Batch.Started
-	if from.IsZero() || !n.Batch.More && now.Sub(from) < slowBatch {
+	isQuickLastBatch := !n.Batch.More && now.Sub(from) < slowBatch
+	if from.IsZero() || isQuickLastBatch {
 		return 0, 0
 	}
 	previous := t.mu.busyUntil
@@ -199,7 +201,8 @@ func (t *Tracker) busyWith(n pipeline.Settled) (busy time.Duration, published in
 	return now.Sub(from), int64(n.Rows.Sent)
 }
 
-// setHealth reports the database's one circuit breaker as two entries, database and schema.
+// setHealth records the state of a dependency. It reports the database's one circuit breaker as two
+// entries, database and schema.
 func (t *Tracker) setHealth(d pipeline.Dependency, c problem.Problem) {
 	switch {
 	case d == pipeline.Broker:
@@ -281,8 +284,9 @@ func (t *Tracker) refusedCredentials() (refused map[report.Credentials]report.He
 	return refused
 }
 
-// copyOwnershipError reports an error of the ownership session for the database or the schema.
-// Without ownership the relay sends no claim, so no other session may see the error.
+// copyOwnershipError copies an error of the session that checks table ownership into the report's
+// database or schema entry. Without ownership the relay does not claim, so no other session might
+// run into the error.
 func copyOwnershipError(r *report.Report) {
 	isAboutOwnership := r.Table.Code == problem.OK || r.Table.Code == problem.Unchecked || problem.Ownership.Has(r.Table.Code)
 	if isAboutOwnership || r.Database.Code != problem.OK || r.Schema.Code != problem.OK {
@@ -296,12 +300,14 @@ func copyOwnershipError(r *report.Report) {
 }
 
 func (t *Tracker) state() report.State {
+	isOK := func(h health) bool { return h.cause.Code == problem.OK }
+	canClaim := isOK(t.mu.database) && isOK(t.mu.schema) && isOK(t.mu.table)
 	switch {
 	case t.mu.stopping:
 		return report.Stopping
 	case t.mu.waitsForRegistry:
 		return report.Waiting
-	case t.mu.database.cause.Code == problem.OK && t.mu.schema.cause.Code == problem.OK && t.mu.table.cause.Code == problem.OK && t.mu.broker.cause.Code == problem.OK:
+	case canClaim && isOK(t.mu.broker):
 		return report.Running
 	default:
 		return report.Waiting
@@ -366,7 +372,12 @@ func (t *Tracker) claimed(b event.Batch, took time.Duration) counts {
 
 func settled(done event.RowCounts) counts {
 	return counts{rates: report.Rates{
-		Published: int64(done.Sent), Retried: int64(done.Retried), Failed: int64(done.Failed),
-		Released: int64(done.Released), Stale: int64(done.Stale), MovedByConsumer: int64(done.MovedByConsumer), AlreadyMine: int64(done.AlreadyRecorded),
+		Published:       int64(done.Sent),
+		Retried:         int64(done.Retried),
+		Failed:          int64(done.Failed),
+		Released:        int64(done.Released),
+		Stale:           int64(done.Stale),
+		MovedByConsumer: int64(done.MovedByConsumer),
+		AlreadyMine:     int64(done.AlreadyRecorded),
 	}}
 }

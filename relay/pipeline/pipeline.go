@@ -137,7 +137,8 @@ func New(c Config) *Pipeline {
 // later outage does not make a relay unready. Waiting for the relays of the previous configuration
 // counts like a claim, because the rollout removes those relays only once the new ones are ready.
 func (p *Pipeline) Ready() bool {
-	return (p.claimedOnce.Load() || p.awaitedHandover.Load()) && p.reachedBroker.Load() && p.reachedRegistry.Load()
+	reachedTable := p.claimedOnce.Load() || p.awaitedHandover.Load()
+	return reachedTable && p.reachedBroker.Load() && p.reachedRegistry.Load()
 }
 
 // WaitForDatabase blocks until the database is healthy or ctx ends.

@@ -23,7 +23,8 @@ func (c *claimer) claimPoison(ctx context.Context) int {
 		return 0
 	}
 	b, ok := c.claim(ctx, event.ClaimRequest{Bytes: c.batchBytes(), SuspectedPoison: true, MaxAttempts: c.config.Retry.MaxAttempts})
-	if ok && (len(b.Events)+len(b.PoisonFailed) > 0 || b.More) {
+	foundWork := len(b.Events)+len(b.PoisonFailed) > 0 || b.More
+	if ok && foundWork {
 		c.poisonBackoff = 0
 	} else {
 		c.poisonBackoff = min(max(2*c.poisonBackoff, minPoisonBackoff), maxPoisonBackoff)

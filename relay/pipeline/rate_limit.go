@@ -52,7 +52,7 @@ func (t *tokens) wanted() int { return max(1, t.demand-t.left) }
 // fill the next batch: with a slow broker, batches are rare and must be large to reach the allowed
 // rate.
 func (t *tokens) needsTake() bool {
-	return t.left == 0 || t.left < t.demand && time.Now().After(t.nextTake)
+	return t.left == 0 || (t.left < t.demand && time.Now().After(t.nextTake))
 }
 
 func (t *tokens) add(taken int) {

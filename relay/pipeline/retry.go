@@ -28,7 +28,9 @@ const mayBePublished = "a healthy broker did not acknowledge this event, which w
 
 // plan maps outcomes to settlements. With unackedByHealthyBroker, an unknown outcome counts as an
 // attempt, which eventually isolates the poison event. jitter returns a number in [0, 1).
-func (p RetryPolicy) plan(table event.Capabilities, b event.Batch, outcomes []event.Outcome, unackedByHealthyBroker bool, jitter func() float64) plan {
+func (p RetryPolicy) plan(
+	table event.Capabilities, b event.Batch, outcomes []event.Outcome, unackedByHealthyBroker bool, jitter func() float64,
+) plan {
 	result := plan{settlements: make([]event.Settlement, len(b.Events))}
 	for i := range b.Events {
 		e := b.Events[i]
@@ -52,7 +54,7 @@ func (p RetryPolicy) plan(table event.Capabilities, b event.Batch, outcomes []ev
 			switch {
 			case !unackedByHealthyBroker:
 				result.unknown = append(result.unknown, i)
-			case b.Isolated && table.HasFailedStatus && table.HasAttempts && e.Attempts >= p.MaxAttempts:
+			case b.Isolated && table.HasFailedStatus && p.isOutOfAttempts(table, e):
 				result.settlements[i] = event.Settlement{Action: event.Fail, Reason: mayBePublished}
 			default: // Action Leave: the lease expires, and the attempt counts.
 			}
@@ -61,11 +63,15 @@ func (p RetryPolicy) plan(table event.Capabilities, b event.Batch, outcomes []ev
 	return result
 }
 
+func (p RetryPolicy) isOutOfAttempts(table event.Capabilities, e event.Event) bool {
+	return table.HasAttempts && e.Attempts >= p.MaxAttempts
+}
+
 // afterRetriableError schedules a retry, or fails the event once it has reached both MaxAttempts
 // and MaxAge. In a table without a createdAt column, MaxAttempts alone decides. In a table without
 // an attempts column or a FAILED status, the event is always retried.
 func (p RetryPolicy) afterRetriableError(table event.Capabilities, e event.Event, reason string, jitter float64) event.Settlement {
-	usedUp := table.HasAttempts && e.Attempts >= p.MaxAttempts && (!table.HasCreatedAt || p.age(e) >= p.MaxAge)
+	usedUp := p.isOutOfAttempts(table, e) && (!table.HasCreatedAt || p.age(e) >= p.MaxAge)
 	if usedUp && table.HasFailedStatus {
 		return event.Settlement{Action: event.Fail, Reason: reason}
 	}
@@ -100,7 +106,8 @@ const minSlowReads = 3
 // FAILED status. The exception is an event whose row was too slow to read, which gets a few more
 // tries. MaxAge does not extend those, because each try delays other events.
 func (p RetryPolicy) afterPermanentError(table event.Capabilities, e event.Event, reason string) event.Settlement {
-	if e.TooSlow && (!table.HasAttempts || e.Attempts <= max(p.MaxAttempts, minSlowReads)) {
+	hasReadsLeft := !table.HasAttempts || e.Attempts <= max(p.MaxAttempts, minSlowReads)
+	if e.TooSlow && hasReadsLeft {
 		return event.Settlement{Action: event.Retry, Delay: p.delay(e.Attempts, 0), Reason: reason}
 	}
 	if table.HasFailedStatus {

@@ -122,7 +122,8 @@ var eventHubsDomains = []string{
 }
 
 func (c Config) isEventHubs() bool {
-	return slices.ContainsFunc(c.BootstrapServers, isEventHubsAddress) || c.Authentication != nil && c.Authentication.Username == eventHubsUsername
+	hasEventHubsLogin := c.Authentication != nil && c.Authentication.Username == eventHubsUsername
+	return hasEventHubsLogin || slices.ContainsFunc(c.BootstrapServers, isEventHubsAddress)
 }
 
 func isEventHubsAddress(address string) bool {

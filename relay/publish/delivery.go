@@ -59,7 +59,13 @@ type queue struct {
 }
 
 func newDelivery(c Config, events []event.Event) *delivery {
-	d := &delivery{config: c, began: time.Now(), events: events, outcomes: make([]event.Outcome, len(events)), requestBytes: c.batchBytesPerRequest()}
+	d := &delivery{
+		config:       c,
+		began:        time.Now(),
+		events:       events,
+		outcomes:     make([]event.Outcome, len(events)),
+		requestBytes: c.batchBytesPerRequest(),
+	}
 	d.codec = codecs[c.Compression]
 	for i := range events {
 		d.outcomes[i].Kind = event.Unsent
@@ -222,7 +228,8 @@ func (d *delivery) shouldRetry(f failure) bool {
 	// So the time limit starts again whenever a partition recovers. Giving up while partitions are
 	// still recovering would leave outcomes unknown, and those rows would wait for a whole lease.
 	withoutProgress := min(time.Since(q.firstFailure), time.Since(d.recovered))
-	return (v.Class != wire.ClassConfig || v.Retry) && v.Class != wire.ClassEvent && withoutProgress < d.retryFor(q)
+	isPermanent := v.Class == wire.ClassEvent || (v.Class == wire.ClassConfig && !v.Retry)
+	return !isPermanent && withoutProgress < d.retryFor(q)
 }
 
 // giveUp empties a queue. Its unsent events stay Unsent, unless the failure is that of their

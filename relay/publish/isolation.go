@@ -54,10 +54,11 @@ func (d *delivery) retryFor(q *queue) time.Duration {
 	}
 	standing := d.config.Cluster.topics.standing(q.target)
 	isUnknown := len(q.chunks) > 0 && q.chunks[0].mayBeAppended
+	isTurnedAway := isUnknown && q.chunks[0].isTurnedAway
 	switch {
 	case !standing.delaysOthers:
 		return d.config.RetryFor
-	case standing.isIsolated && isUnknown && q.chunks[0].isTurnedAway && !wire.IsRefusedByPartition(q.err):
+	case standing.isIsolated && isTurnedAway && !wire.IsRefusedByPartition(q.err):
 		// So far only a former leader has answered. A short retry can reach the new leader, whose refusal
 		// lets releaseIfTurnedAway take the chunk out of the journal entry.
 		return partitionRetryTime
@@ -151,8 +152,15 @@ func eventTopicOutcome(topic string, err error) event.Outcome {
 	case problem.TopicMissing:
 		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic does not exist"}
 	case problem.TopicForbidden:
-		return event.Outcome{Kind: event.RetriableError, Reason: fmt.Sprintf("the broker does not let the relay write to the event's own topic %q: grant Write and Describe on it", topic)}
+		return event.Outcome{
+			Kind: event.RetriableError,
+			Reason: fmt.Sprintf("the broker does not let the relay write to the event's own topic %q: grant Write and Describe on it",
+				topic),
+		}
 	default:
-		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic cannot be written to now: " + wire.BrokerReason(err)}
+		return event.Outcome{
+			Kind:   event.RetriableError,
+			Reason: "the event's own topic cannot be written to now: " + wire.BrokerReason(err),
+		}
 	}
 }

@@ -77,7 +77,9 @@ func (d *delivery) rerouted(parts []event.Part) map[int]bool {
 		to := stream{d.topicOf(i), string(d.events[i].OrderKey())}
 		hasOrder := d.config.Ordered && d.events[i].Key != nil
 		topic, isInPart := entered[i]
-		if isInPart && topic != to.topic || !isEnteredTopic[to.topic] || hasOrder && isBlocked[to] {
+		hasNewTopic := (isInPart && topic != to.topic) || !isEnteredTopic[to.topic]
+		followsRerouted := hasOrder && isBlocked[to]
+		if hasNewTopic || followsRerouted {
 			rerouted[i], isBlocked[to] = true, isBlocked[to] || hasOrder
 		}
 	}
@@ -141,7 +143,7 @@ func (d *delivery) endJournal(s *session) {
 	d.dropOutdated(s, s.cluster.ClusterIDs, nil)
 	p := d.progress(s, nil)
 	mayBeCause := slices.ContainsFunc(d.unknownChunks(), func(c *chunk) bool { return !c.lacksReplicas })
-	p.IsUnanswered = mayBeCause && (d.problem == nil || wire.Classify(d.problem.Err).Class == wire.ClassMaybeAppended && !wire.LacksReplicas(d.problem))
+	p.IsUnanswered = mayBeCause && !d.endedInOutage()
 	d.journal.End(p)
 	if len(p.Parts) > 0 { // The entry stays open, and an id is in one entry only (invariant 4).
 		s.retireProducer()
@@ -156,14 +158,27 @@ func (d *delivery) endJournal(s *session) {
 	}
 }
 
+// endedInOutage reports whether the delivery has a problem that its events cannot have caused. A
+// missing acknowledgement does not count, unless the broker blames the partition's replicas.
+func (d *delivery) endedInOutage() bool {
+	if d.problem == nil {
+		return false
+	}
+	return wire.Classify(d.problem.Err).Class != wire.ClassMaybeAppended || wire.LacksReplicas(d.problem)
+}
+
 // isRefusedForGood reports whether the broker has refused a journaled chunk with an unknown outcome
 // in such a way that sending it again can never succeed. The events are then in doubt, and not
 // failed: a broker validates a batch before it looks for a duplicate, so the refusal does not show
 // that the first send has failed (invariant 3).
 func (d *delivery) isRefusedForGood(result chunkResult) bool {
 	c, v := result.queue.chunks[0], wire.Classify(result.err)
-	isRefused := v.Class == wire.ClassEvent || errors.Is(result.err, sarama.ErrPolicyViolation) && len(namedRecords(result.block, len(c.events))) > 0
-	return d.journal != nil && c.mayBeAppended && (isRefused || v.NewProducerID || result.request.isTooLarge)
+	if d.journal == nil || !c.mayBeAppended {
+		return false
+	}
+	recordsViolatePolicy := errors.Is(result.err, sarama.ErrPolicyViolation) && len(namedRecords(result.block, len(c.events))) > 0
+	isRefused := v.Class == wire.ClassEvent || recordsViolatePolicy
+	return isRefused || v.NewProducerID || result.request.isTooLarge
 }
 
 // doubt stops retrying a chunk with an unknown outcome under its sequence numbers, and records its

@@ -73,7 +73,7 @@ func (p *Producer) publishFor(ctx context.Context, owner *Producer, b event.Batc
 	d := newDelivery(p.config, b.Events)
 	d.journal = b.Journal
 	// A repeat goes on even if it has nothing to send, because it must still end its journal entry.
-	if d.isDone() && !b.IsRepeat() || deadline.Passed() {
+	if (d.isDone() && !b.IsRepeat()) || deadline.Passed() {
 		return d.outcomes, nil
 	}
 	bounded, release, err := p.acquire(ctx, deadline)
@@ -151,7 +151,8 @@ func (p *Producer) Probe(ctx context.Context) error {
 
 	used := p.session != nil
 	err = p.probe(bounded, deadline)
-	if err != nil && used && !wire.IsBrokerError(err) && bounded.Err() == nil {
+	isConnectionError := err != nil && !wire.IsBrokerError(err)
+	if used && isConnectionError && bounded.Err() == nil {
 		// The connections may predate a broker restart.
 		p.discard()
 		err = p.probe(bounded, deadline)

@@ -201,7 +201,7 @@ func (d *delivery) identify(ctx context.Context, s *session, broker *sarama.Brok
 func (d *delivery) dropOutdated(s *session, found wire.ClusterIDs, failed map[string]error) {
 	for _, c := range d.unknownChunks() {
 		switch id, has := found.TopicIDs[c.target.Topic]; {
-		case found.ID != c.clusterID || has && id != c.topicID:
+		case found.ID != c.clusterID || (has && id != c.topicID):
 			d.doubt(c, causeRecreated)
 			d.discardSession = true
 		case d.journal != nil && d.isWithdrawn(c.target.Topic, failed[c.target.Topic]):

@@ -150,7 +150,12 @@ func (s *recordStructs) add(r *record) *sarama.Record {
 		s.headerPointers = append(s.headerPointers, &s.rowHeaders[len(s.rowHeaders)-1])
 	}
 	at := len(s.records)
-	s.records = append(s.records, sarama.Record{OffsetDelta: int64(at), Key: r.key, Value: r.value, Headers: s.headerPointers[firstHeader:]})
+	s.records = append(s.records, sarama.Record{
+		OffsetDelta: int64(at),
+		Key:         r.key,
+		Value:       r.value,
+		Headers:     s.headerPointers[firstHeader:],
+	})
 	s.recordPointers = append(s.recordPointers, &s.records[at])
 	return &s.records[at]
 }

@@ -183,7 +183,8 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 		// numbers of the current one.
 		if c.producer == s.producer {
 			delete(s.unacknowledged, q.target)
-			s.nextSequence[q.target] = c.batch.FirstSequence + int32(len(c.events)) //nolint:gosec // sequenceWouldOverflow prevents an overflow.
+			//nolint:gosec // sequenceWouldOverflow prevents an overflow.
+			s.nextSequence[q.target] = c.batch.FirstSequence + int32(len(c.events))
 		}
 		if q.failures > 0 {
 			d.recovered = time.Now()

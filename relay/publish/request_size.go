@@ -97,7 +97,8 @@ func (d *delivery) applyTooLarge(q *queue, r *request) {
 	if len(r.chunks) > 1 || len(c.events) > 1 {
 		return
 	}
-	reason := fmt.Sprintf("the record is larger than the broker's request limit: it closes the connection above about %d bytes", d.config.Cluster.requests.measured().Accepted)
+	reason := fmt.Sprintf("the record is larger than the broker's request limit: it closes the connection above about %d bytes",
+		d.config.Cluster.requests.measured().Accepted)
 	d.outcomes[c.events[0]] = event.Outcome{Kind: event.PermanentError, Reason: reason + d.sizeDetail(&d.records[c.events[0]], 0)}
 	d.newlyRefused = true
 	q.advance()

@@ -109,8 +109,10 @@ func (s *session) isOutdated(name string) bool {
 	if s.config.Ordered {
 		age = orderedMetadataAge
 	}
-	return t == nil || time.Since(t.FetchedAt) > age || s.config.Cluster.topics.hasFailedSince(name, t.FetchedAt) ||
-		name == s.config.Topic && s.config.Partitions.differsFrom(len(t.Partitions))
+	if t == nil || time.Since(t.FetchedAt) > age || s.config.Cluster.topics.hasFailedSince(name, t.FetchedAt) {
+		return true
+	}
+	return name == s.config.Topic && s.config.Partitions.differsFrom(len(t.Partitions))
 }
 
 // refresh fetches metadata and returns the errors by topic.

@@ -189,7 +189,8 @@ func (h *topicHealth) isolate(to wire.TopicPartition, err error, pause time.Dura
 		f.cachedUntil = end
 	}
 	f.outcome = event.Outcome{
-		Kind: event.RetriableError, Reason: event.Postponed + "the event's " + failing + " cannot be written to now: " + wire.BrokerReason(err),
+		Kind:       event.RetriableError,
+		Reason:     event.Postponed + "the event's " + failing + " cannot be written to now: " + wire.BrokerReason(err),
 		RetryAfter: min(max(f.last.Sub(f.first)/4, minRetryAfter), maxRetryAfter),
 	}
 	return f.outcome, true
@@ -270,7 +271,8 @@ func (h *topicHealth) standing(of wire.TopicPartition) (s standing) {
 	s.hasWorkingPartition = t.hasWorkingPartitionBeside(of.Partition)
 	s.delaysOthers = s.hasWorkingPartition || h.hasWorkingTopicBeside(of.Topic)
 	f := t.failures[of.Partition]
-	if f != nil && (s.hasWorkingPartition || t.isLeaderless(of.Partition) || errors.Is(f.err, sarama.ErrNotLeaderForPartition)) {
+	hasLostLeader := f != nil && (t.isLeaderless(of.Partition) || errors.Is(f.err, sarama.ErrNotLeaderForPartition))
+	if f != nil && (s.hasWorkingPartition || hasLostLeader) {
 		s.isIsolated = f.isIsolated
 		s.mayBeElection = !f.isIsolated && time.Since(f.first) < electionTime
 	} else {
@@ -289,7 +291,8 @@ func (t *topicState) isLeaderless(partition int32) bool {
 // the failure began, or have more replicas in sync.
 func (t *topicState) hasWorkingPartitionBeside(failing int32) bool {
 	f := t.failures[failing]
-	if f == nil || failing == wholeTopic || t.metadata == nil || !wire.LacksReplicas(f.err) {
+	lacksReplicas := f != nil && wire.LacksReplicas(f.err)
+	if !lacksReplicas || failing == wholeTopic || t.metadata == nil {
 		return false
 	}
 	inSync := t.metadata.InSync
@@ -328,7 +331,8 @@ func (h *topicHealth) isFailing(name string) bool {
 		return false
 	}
 	for partition, f := range t.failures {
-		if time.Since(f.last) < failingFor && !t.hasWorkingPartitionBeside(partition) || h.rowsAreAtFault(name, f.err) {
+		isTopicOutage := time.Since(f.last) < failingFor && !t.hasWorkingPartitionBeside(partition)
+		if isTopicOutage || h.rowsAreAtFault(name, f.err) {
 			return true
 		}
 	}

@@ -38,7 +38,8 @@ func (w *Worker) Publish(ctx context.Context, b event.Batch, deadline *event.Dea
 	// claimed again.
 	found, isProblem := errors.AsType[*problem.Problem](err)
 	isUnknown := func(o event.Outcome) bool { return o.Kind == event.Unknown }
-	if isProblem && isRefusedLogin(found) && w.firstConnected().isConnected.Load() && !slices.ContainsFunc(outcomes, isUnknown) {
+	isLoginRefused := isProblem && isRefusedLogin(found)
+	if isLoginRefused && w.firstConnected().isConnected.Load() && !slices.ContainsFunc(outcomes, isUnknown) {
 		w.noteRefusal(found)
 		return outcomes, nil
 	}
@@ -51,7 +52,8 @@ func isRefusedLogin(p *problem.Problem) bool {
 
 func (w *Worker) noteRefusal(found *problem.Problem) {
 	if found.Code != w.refused {
-		w.own.config.Log.Warn("cannot open another connection, trying the open ones", "dependency", "broker", "code", found.Code, "error", found)
+		w.own.config.Log.Warn("cannot open another connection, trying the open ones",
+			"dependency", "broker", "code", found.Code, "error", found)
 	}
 	w.refused, w.retryAt = found.Code, time.Now().Add(reconnectPause)
 }

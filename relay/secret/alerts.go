@@ -18,16 +18,16 @@ import (
 type TLSClient struct {
 	// certificate is nil if the relay has none.
 	certificate *x509.Certificate
-	// setting is where the user names that certificate.
+	// setting is the name of the setting for the client certificate, for error messages.
 	setting string
 }
 
-// Client returns the side that these files make.
+// Client returns a TLSClient with the client certificate in these files.
 func (f TLSFiles) Client(setting string) TLSClient {
 	return TLSClient{leafOf(f.certificate.content), setting}
 }
 
-// ClientOf returns the side that a result of TLSFiles.Config makes.
+// ClientOf returns a TLSClient with the client certificate of a configuration from TLSFiles.Config.
 func ClientOf(config *tls.Config, setting string) TLSClient {
 	if len(config.Certificates) == 0 {
 		return TLSClient{setting: setting}
@@ -35,7 +35,8 @@ func ClientOf(config *tls.Config, setting string) TLSClient {
 	return TLSClient{config.Certificates[0].Leaf, setting}
 }
 
-// explainedError is an error whose text names its step, with the detail for the report.
+// explainedError is an error whose text says which step of a connection has failed. detail
+// identifies the cause in the relay's report.
 type explainedError struct {
 	error
 	detail string
@@ -71,7 +72,8 @@ func (c TLSClient) Explain(err error) error {
 	case slices.Contains(certificateAlerts, alert), isBadSignature:
 		detail, text = c.refusal()
 	case alert == "handshake failure": // TLS 1.2 has no alert for a missing certificate.
-		text += ", as it does if it shares no cipher with the relay, or requires a client certificate that " + c.setting + " does not provide"
+		text += ", as it does if it shares no cipher with the relay, " +
+			"or requires a client certificate that " + c.setting + " does not provide"
 	}
 	return explainedError{fmt.Errorf("%w (%s)", err, text), detail}
 }
@@ -88,7 +90,8 @@ func (c TLSClient) refusal() (detail, text string) {
 	case now.Before(own.NotBefore):
 		return problem.DetailClientCertificateEarly, text + ", which is not valid before " + own.NotBefore.Format(time.RFC3339)
 	case !isForClients(own):
-		return problem.DetailClientCertificateUsage, text + ", which is not meant for clients: reissue it with the extended key usage clientAuth"
+		return problem.DetailClientCertificateUsage,
+			text + ", which is not meant for clients: reissue it with the extended key usage clientAuth"
 	default:
 		return problem.DetailClientCertificateRefused,
 			fmt.Sprintf("%s: check that the server trusts its issuer %q, and that the file includes any intermediate CAs", text, own.Issuer)
@@ -97,5 +100,7 @@ func (c TLSClient) refusal() (detail, text string) {
 
 func isForClients(c *x509.Certificate) bool {
 	isUnrestricted := len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0
-	return isUnrestricted || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageClientAuth) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
+	return isUnrestricted ||
+		slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageClientAuth) ||
+		slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }

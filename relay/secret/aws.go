@@ -28,17 +28,19 @@ import (
 )
 
 var (
-	errNoAWSIdentity = errors.New("the process has no AWS identity: IRSA sets AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN when a pod is created, " +
-		"EKS Pod Identity sets AWS_CONTAINER_CREDENTIALS_FULL_URI, and ECS sets AWS_CONTAINER_CREDENTIALS_RELATIVE_URI for a task with a task role; " +
+	errNoAWSIdentity = errors.New("the process has no AWS identity: " +
+		"IRSA sets AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN when a pod is created, " +
+		"EKS Pod Identity sets AWS_CONTAINER_CREDENTIALS_FULL_URI, " +
+		"and ECS sets AWS_CONTAINER_CREDENTIALS_RELATIVE_URI for a task with a task role; " +
 		"the node's role is never used")
 	errRelativeURI   = errors.New("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI must be a path that starts with a slash")
 	errAgentAddress  = errors.New("AWS_CONTAINER_CREDENTIALS_FULL_URI must be https, or name loopback or the Pod Identity agent")
 	errNoCredentials = errors.New("the response has no credentials")
 )
 
-// fetchFromAWS takes the first provider that the environment names, in the order of the SDK's
-// default chain. It does not use that chain, whose last resort is the node's role: every fleet on
-// the node would get it.
+// fetchFromAWS gets temporary or static AWS credentials. It takes the first provider that the
+// environment names, in the order of the SDK's default chain. It does not use that chain, whose
+// last resort is the node's role: every fleet on the node would get it.
 func fetchFromAWS(ctx context.Context, region string) (CloudCredentials, error) {
 	var provider aws.CredentialsProvider
 	var err error
@@ -64,33 +66,37 @@ func fetchFromAWS(ctx context.Context, region string) (CloudCredentials, error) 
 	if !found.HasKeys() {
 		return CloudCredentials{}, identityProblem(problem.AuthenticationFailed, errNoCredentials)
 	}
-	return CloudCredentials{aws: awsKeys{region, found.AccessKeyID, found.SecretAccessKey, found.SessionToken}, expires: found.Expires.UTC()}, nil
+	return CloudCredentials{
+		aws:     awsKeys{region, found.AccessKeyID, found.SecretAccessKey, found.SessionToken},
+		expires: found.Expires.UTC(),
+	}, nil
 }
 
 func newAWSClient() *http.Client {
 	return newClientForTokens(nil, httpSettings{url: "the AWS_ environment variables", tls: "SSL_CERT_FILE"})
 }
 
-// webIdentityProvider is IRSA.
+// webIdentityProvider returns the credentials provider for IAM Roles for Service Accounts (IRSA).
 func webIdentityProvider(region string) (aws.CredentialsProvider, error) {
 	token, err := readPodToken("AWS_WEB_IDENTITY_TOKEN_FILE")
 	options := sts.Options{Region: cmp.Or(os.Getenv("AWS_REGION"), region), HTTPClient: newAWSClient(), Retryer: aws.NopRetryer{}}
 	if endpoint := cmp.Or(os.Getenv("AWS_ENDPOINT_URL_STS"), os.Getenv("AWS_ENDPOINT_URL")); endpoint != "" {
 		options.BaseEndpoint = &endpoint
 	}
-	return stscreds.NewWebIdentityRoleProvider(sts.New(options), os.Getenv("AWS_ROLE_ARN"), token, func(o *stscreds.WebIdentityRoleOptions) {
+	setSessionName := func(o *stscreds.WebIdentityRoleOptions) {
 		const maxSessionName = 64
 		name := cmp.Or(os.Getenv("AWS_ROLE_SESSION_NAME"), os.Getenv("POD_NAME"), "relayfleet")
 		o.RoleSessionName = name[max(0, len(name)-maxSessionName):] // A pod's name ends in its unique part.
-	}), err
+	}
+	return stscreds.NewWebIdentityRoleProvider(sts.New(options), os.Getenv("AWS_ROLE_ARN"), token, setSessionName), err
 }
 
-// ecsAgent is where ECS and Fargate serve the role of a task, and never that of the instance. Tests
-// replace it with their server.
+// ecsAgent is the address at which ECS and Fargate serve the credentials of a task's role, never
+// those of the instance. Tests replace it with their server.
 var ecsAgent = "http://169.254.170.2"
 
-// taskRoleProvider is the task role of ECS. The path alone proves the task, so no error may quote
-// it.
+// taskRoleProvider returns the credentials provider for an ECS task role. The URL's path is all
+// that authenticates the task, so no error may quote it.
 func taskRoleProvider() (aws.CredentialsProvider, error) {
 	endpoint, err := taskRoleURL(os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"))
 	if err != nil {
@@ -101,8 +107,8 @@ func taskRoleProvider() (aws.CredentialsProvider, error) {
 	}), nil
 }
 
-// taskRoleURL demands the slash that ends the agent's address. Without it, "@example.com/" or "54/"
-// would name another host.
+// taskRoleURL appends a path to the ECS agent's address. The path must start with a slash, because
+// "taskRoleURLexample.com/" or "54/" would change the host.
 func taskRoleURL(relative string) (string, error) {
 	if _, err := url.Parse(ecsAgent + relative); err != nil || !strings.HasPrefix(relative, "/") {
 		return "", errRelativeURI
@@ -110,10 +116,10 @@ func taskRoleURL(relative string) (string, error) {
 	return ecsAgent + relative, nil
 }
 
-// agentAddresses are those of the Pod Identity agent.
+// agentAddresses are the IP addresses of the EKS Pod Identity agent.
 var agentAddresses = []string{"169.254.170.23", "fd00:ec2::23"}
 
-// agentProvider is EKS Pod Identity.
+// agentProvider returns the credentials provider for EKS Pod Identity.
 func agentProvider() (aws.CredentialsProvider, error) {
 	endpoint := os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")
 	if !isAgentAddress(endpoint) {
@@ -128,18 +134,20 @@ func agentProvider() (aws.CredentialsProvider, error) {
 	}), err
 }
 
-// isAgentAddress keeps the pod's token from crossing a network in cleartext.
+// isAgentAddress reports whether an endpoint uses HTTPS or is on this node. The check keeps the
+// pod's token from crossing a network in cleartext.
 func isAgentAddress(endpoint string) bool {
 	u, err := url.Parse(endpoint)
 	if err != nil {
 		return false
 	}
 	ip, _ := netip.ParseAddr(u.Hostname())
-	return u.Scheme == "https" || ip.IsLoopback() || u.Hostname() == "localhost" || slices.Contains(agentAddresses, u.Hostname())
+	isOnThisNode := ip.IsLoopback() || u.Hostname() == "localhost" || slices.Contains(agentAddresses, u.Hostname())
+	return u.Scheme == "https" || isOnThisNode
 }
 
-// podToken proves the pod's service account. The kubelet rotates its file, so each request reads
-// it.
+// podToken is the token of the pod's service account. The kubelet rotates its file, so each request
+// reads it again.
 type podToken string
 
 func (t podToken) GetIdentityToken() ([]byte, error) { return []byte(t), nil }
@@ -154,7 +162,8 @@ func readPodToken(variable string) (podToken, error) {
 
 var awsErrorCode = regexp.MustCompile(`^[A-Za-z]+$`)
 
-// awsProblem never passes on the server's message, which may quote the token.
+// awsProblem classifies an error of the AWS SDK. It never passes on the server's message, which may
+// quote the token.
 func awsProblem(err error) error {
 	if transport, ok := errors.AsType[*url.Error](err); ok {
 		return identityProblem(problem.Unreachable, transport.Err)
@@ -174,14 +183,16 @@ func awsProblem(err error) error {
 	}
 	if refusal, ok := errors.AsType[smithy.APIError](err); ok && awsErrorCode.MatchString(refusal.ErrorCode()) {
 		text += fmt.Sprintf(", %.50s", refusal.ErrorCode())
-		if refusal.ErrorFault() == smithy.FaultServer || slices.Contains([]string{"Throttling", "IDPCommunicationError"}, refusal.ErrorCode()) {
+		hasTemporaryCode := slices.Contains([]string{"Throttling", "IDPCommunicationError"}, refusal.ErrorCode())
+		if refusal.ErrorFault() == smithy.FaultServer || hasTemporaryCode {
 			code = problem.Unreachable
 		}
 	}
 	return identityProblem(code, errors.New(text))
 }
 
-// awsKeys sign tokens that last 15 minutes, or until the keys expire.
+// awsKeys are AWS credentials with their region. They sign tokens that last 15 minutes, or until
+// the keys expire.
 type awsKeys struct{ region, accessKeyID, secretAccessKey, sessionToken string }
 
 func (k awsKeys) forSDK() aws.Credentials {

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// mustRenewAfter is the share of a value's life after which a login waits for its renewal. That
-	// serves the commands that never call renew.
+	// mustRenewAfter is the fraction of a value's lifetime after which get renews it before returning.
+	// Commands that never call renew rely on this.
 	mustRenewAfter = 0.8
 	// The wait between two requests doubles with each failure, within these bounds. The shorter one
 	// also follows a success, which prevents a loop of requests for short-lived values.
@@ -24,10 +24,10 @@ type source[T any] struct {
 	fetch func(context.Context) (value T, expires time.Time, err error)
 	// renewAfter is the share of a value's life after which renew replaces it.
 	renewAfter float64
-	// keepRefusedFor is the age below which a value stays although a server has refused it.
+	// keepRefusedFor is the minimum age at which a value that a server has refused is replaced.
 	keepRefusedFor time.Duration
-	// wrap makes a problem that names the source. errExpired is its cause if a value has expired
-	// although no request has failed.
+	// wrap turns an error into a problem that names the source. errExpired is the error to report if
+	// the value has expired although no request has failed.
 	wrap       func(problem.Code, error) error
 	errExpired error
 }
@@ -53,8 +53,8 @@ type cacheState[T any] struct {
 	err         error
 	nextRequest time.Time
 
-	// refusals counts the logins that servers have refused in a row. If one of them had this value,
-	// isRefused is set, and the value is replaced at the age refusalBackoff.
+	// refusals counts the consecutive logins that servers have refused. isRefused is set if one of
+	// them used the current value, which is then replaced once it is refusalBackoff old.
 	refusals       int
 	isRefused      bool
 	refusalBackoff time.Duration
@@ -87,8 +87,8 @@ func (c *cache[T]) renew(ctx context.Context) error {
 	return err
 }
 
-// refused schedules a renewal, because the value may have been revoked: at once after the first
-// refusal, and then with backoff.
+// refused records that a server has refused the value. It schedules a renewal, because the value
+// may have been revoked: at once after the first refusal, and then with backoff.
 func (c *cache[T]) refused() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,7 +107,8 @@ func (c *cache[T]) accepted() {
 	c.state.refusals = 0
 }
 
-// fetchIfDue returns the error of the latest request, even if an earlier call has made it.
+// fetchIfDue fetches a new value if the current one is missing, refused or past shareOfLife of its
+// lifetime. It returns the error of the latest request, even if an earlier call has made it.
 func (c *cache[T]) fetchIfDue(ctx context.Context, shareOfLife float64) error {
 	if s := c.snapshot(); !c.isDue(s, shareOfLife) {
 		return s.err
@@ -139,9 +140,9 @@ func (c *cache[T]) isDue(s cacheState[T], shareOfLife float64) bool {
 	}
 }
 
-// renewAt is zero for a value that does not expire. It counts back from the expiry, to use the same
-// clock: a time that a server has named is by the wall clock, which also counts a suspension of the
-// machine.
+// renewAt returns the time at which shareOfLife of the value's lifetime has passed, or zero if it
+// never expires. It counts back from the expiry so that both use the same clock: an expiry from a
+// server is wall-clock time, which keeps running while the machine is suspended.
 func (s cacheState[T]) renewAt(shareOfLife float64) time.Time {
 	if s.expires.IsZero() {
 		return time.Time{}
@@ -174,5 +175,5 @@ func backoff(failures int) time.Duration {
 	return min(minBackoff<<min(max(failures-1, 0), 10), maxBackoff)
 }
 
-// hasPassed is false for the zero time, which stands for never.
+// hasPassed reports whether t has been reached. The zero time means never.
 func hasPassed(t time.Time) bool { return !t.IsZero() && !time.Now().Before(t) }

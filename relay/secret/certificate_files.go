@@ -13,8 +13,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// This file says what a certificate file is. It looks only at files that the TLS library has
-// refused, so it cannot refuse one that works.
+// This file diagnoses unusable certificate and key files, such as a keystore in place of PEM. It
+// looks only at files that the TLS library has refused, so it cannot refuse one that works.
 
 // pemFile is a file that should hold PEM.
 type pemFile struct{ path, content string }
@@ -27,8 +27,9 @@ func fileProblem(files, fault string, details ...string) error {
 	return problem.WithCode(problem.CredentialsInvalid, errors.New(problem.FileFault(files, fault)), append(details, fault)...)
 }
 
-// caProblem explains a CA file without a certificate. A store is converted without its keys, since
-// the result may go into a ConfigMap.
+// caProblem explains why a CA file has no usable certificate. A keystore is reported as a
+// truststore, so that the suggested conversion leaves out private keys: its result may go into a
+// ConfigMap.
 func caProblem(detail string, ca pemFile) error {
 	fault := faultOf(ca.content, problem.DetailNoCertificate)
 	switch fault {
@@ -40,7 +41,8 @@ func caProblem(detail string, ca pemFile) error {
 	return fileProblem("the CA file "+ca.path, fault, detail)
 }
 
-// pairProblem explains why the library has refused a certificate and its key with cause.
+// pairProblem explains why a client certificate and its key cannot be used. cause is the TLS
+// library's error.
 func pairProblem(certificate, key pemFile, cause error) error {
 	certificateName, keyName := "the client certificate file "+certificate.path, "the key file "+key.path
 	both := certificateName + " and " + keyName
@@ -67,7 +69,8 @@ func isPair(certificate, key string) bool {
 	return err == nil
 }
 
-// isEncrypted knows PKCS#8 and OpenSSL's traditional format.
+// isEncrypted reports whether a private key is encrypted, in PKCS#8 or OpenSSL's traditional
+// format.
 func isEncrypted(key *pem.Block) bool {
 	return key.Type == "ENCRYPTED PRIVATE KEY" || key.Headers["DEK-Info"] != ""
 }
@@ -98,9 +101,10 @@ var (
 	oneLinePEM = regexp.MustCompile(`-----BEGIN [A-Z ]+-----.*-----END `)
 )
 
-// faultOf returns the detail that names the encoding of a file, or else unknown.
+// faultOf recognizes common wrong encodings of a PEM file, and returns the matching problem detail.
+// It returns unknown if none matches.
 func faultOf(content, unknown string) string {
-	decoded, _ := base64.StdEncoding.DecodeString(content) // What precedes an error is telling enough.
+	decoded, _ := base64.StdEncoding.DecodeString(content) // A partial result is enough to recognize the format.
 	switch {
 	case binaryFormat(content) != "":
 		return binaryFormat(content)
@@ -115,8 +119,8 @@ func faultOf(content, unknown string) string {
 	}
 }
 
-// binaryFormat returns the detail of a binary format, or "". It goes by the first bytes, because
-// trimming may have cut off the last ones.
+// binaryFormat recognizes a keystore or DER file, and returns its problem detail or "". It checks
+// only the first bytes, because trimming may have cut off the last ones.
 func binaryFormat(content string) string {
 	const sequence, longLength = 0x30, 0x80
 	if strings.HasPrefix(content, "\xFE\xED\xFE\xED") {

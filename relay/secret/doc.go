@@ -1,9 +1,9 @@
-// Package secret has what the logins of a relay share, for database, broker, schema registry and
-// collector. It knows neither pgx nor sarama. Its errors are problems that name the affected
-// credentials, and never quote them.
+// Package secret reads, renews and rotates the credentials for the database, broker, schema
+// registry and collector. It imports neither pgx nor sarama. Its errors are problems that name the
+// affected credentials, and never quote them.
 //
 //   - files.go reads credential files, and tls.go makes a TLS configuration from them.
-//     certificate_files.go says what a file is that does not work, and alerts.go why a server may
+//     certificate_files.go explains why a file is unusable, and alerts.go why a server may
 //     have refused the relay's certificate.
 //   - rotation.go keeps the credentials that work, until changed ones have passed a test.
 //   - cache.go keeps a value that expires, and renews it early. It holds OAuth tokens (oauth.go)

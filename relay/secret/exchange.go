@@ -24,7 +24,8 @@ type tokenExchange struct {
 	client   *http.Client
 }
 
-// newTokenExchange reads the files for one exchange, because the kubelet rotates them.
+// newTokenExchange reads the token and CA files. Each exchange reads them again, because the
+// kubelet rotates them.
 func newTokenExchange(tokenFile, caFile string) (tokenExchange, error) {
 	token, err := ReadFile(tokenFile, strings.TrimSpace)
 	if err != nil {
@@ -44,7 +45,7 @@ func newTokenExchange(tokenFile, caFile string) (tokenExchange, error) {
 	return tokenExchange{token, newClientForTokens(tlsConfig, httpSettings{url: "the endpoints of identity", tls: "identity"})}, nil
 }
 
-// postForm asks an OAuth token endpoint. server names the endpoint in errors.
+// postForm requests an access token from an OAuth endpoint. server names the endpoint in errors.
 func (e tokenExchange) postForm(ctx context.Context, server, endpoint string, form url.Values) (CloudCredentials, error) {
 	askedAt := time.Now()
 	body, err := e.post(ctx, server, endpoint, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, form.Encode())
@@ -95,7 +96,9 @@ func noTokenFrom(server string) error {
 }
 
 // googleErrors are the statuses and reasons by which Google's APIs tell the usual refusals apart.
-var googleErrors = []string{"PERMISSION_DENIED", "NOT_FOUND", "UNAUTHENTICATED", "INVALID_ARGUMENT", "SERVICE_DISABLED", "IAM_PERMISSION_DENIED"}
+var googleErrors = []string{
+	"PERMISSION_DENIED", "NOT_FOUND", "UNAUTHENTICATED", "INVALID_ARGUMENT", "SERVICE_DISABLED", "IAM_PERMISSION_DENIED",
+}
 
 // errorCodes returns the known codes of a refusal. The description is left out, because it may
 // quote the pod's token.

@@ -69,7 +69,7 @@ func readText(path string) (string, error) {
 
 var errPEMAsPath = errors.New("the setting holds PEM, but takes the path of a file: save the PEM in a file, and name that")
 
-// isPEM also knows PEM in Base64, as a Kubernetes Secret shows it.
+// isPEM reports whether a text contains PEM, either plain or in Base64 as in a Kubernetes Secret.
 func isPEM(text string) bool {
 	return strings.Contains(text, "-----BEGIN") || strings.Contains(text, "LS0tLS1CRUdJT")
 }

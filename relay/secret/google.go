@@ -52,11 +52,14 @@ func fetchFromGoogle(ctx context.Context, identity settings.GoogleIdentity, caFi
 
 // impersonate gets a token of the Google service account, whose address is the user in Cloud SQL
 // and in Managed Kafka.
-func impersonate(ctx context.Context, exchange tokenExchange, identity settings.GoogleIdentity, federatedToken, scope string) (CloudCredentials, error) {
+func impersonate(
+	ctx context.Context, exchange tokenExchange, identity settings.GoogleIdentity, federatedToken, scope string,
+) (CloudCredentials, error) {
 	const server = "Google's IAM"
 	iam := strings.TrimSuffix(cmp.Or(identity.IAMEndpoint, googleIAMEndpoint), "/")
 	header := http.Header{"Authorization": {"Bearer " + federatedToken}, "Content-Type": {"application/json"}}
-	body, err := exchange.post(ctx, server, iam+"/v1/projects/-/serviceAccounts/"+identity.ServiceAccount+":generateAccessToken", header, `{"scope":["`+scope+`"]}`)
+	endpoint := iam + "/v1/projects/-/serviceAccounts/" + identity.ServiceAccount + ":generateAccessToken"
+	body, err := exchange.post(ctx, server, endpoint, header, `{"scope":["`+scope+`"]}`)
 	if err != nil {
 		return CloudCredentials{}, err
 	}
@@ -67,11 +70,15 @@ func impersonate(ctx context.Context, exchange tokenExchange, identity settings.
 	if json.Unmarshal(body, &response) != nil || !IsBearerToken(response.AccessToken) || response.ExpireTime.IsZero() {
 		return CloudCredentials{}, noTokenFrom(server)
 	}
-	return CloudCredentials{accessToken: response.AccessToken, googleAccount: identity.ServiceAccount, expires: response.ExpireTime.UTC()}, nil
+	return CloudCredentials{
+		accessToken:   response.AccessToken,
+		googleAccount: identity.ServiceAccount,
+		expires:       response.ExpireTime.UTC(),
+	}, nil
 }
 
-// managedKafkaToken has the form of a JWT, as OAUTHBEARER demands. The access token stands in place
-// of the signature.
+// managedKafkaToken returns the login token for Google's Managed Kafka. It has the form of a JWT,
+// as OAUTHBEARER demands. The access token stands in place of the signature.
 func (c CloudCredentials) managedKafkaToken() string {
 	claims, _ := json.Marshal(map[string]any{ // Strings and numbers always encode.
 		"iss": "Google", "scope": "kafka", "sub": c.googleAccount, "iat": time.Now().Unix(), "exp": c.expires.Unix(),

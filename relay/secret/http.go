@@ -17,13 +17,14 @@ import (
 const (
 	maxResponseBytes = 8 << 20
 	maxHeaderBytes   = 64 << 10
-	// httpRetestAfter keeps a wrong password from locking the account.
+	// httpRetestAfter is the wait before rejected credential files are tried again. It keeps a wrong
+	// password from locking the account.
 	httpRetestAfter = 30 * time.Second
 )
 
 // HTTPConfig describes one service. TLS and Authentication may be nil.
 type HTTPConfig struct {
-	// Section is the service's part of the settings, which errors name.
+	// Section is the path of the service's settings, such as "schemaRegistry", for error messages.
 	Section        string
 	TLS            *settings.HTTPTLS
 	Authentication *settings.HTTPAuthentication
@@ -48,8 +49,8 @@ func newClientForTokens(tlsConfig *tls.Config, names httpSettings) *http.Client 
 	return newClient(stepTransport{transport, names}, tokenTimeout)
 }
 
-// newClient follows no redirect, and no transport of this package uses the proxy variables. So
-// credentials go only to the configured server.
+// newClient returns an HTTP client that follows no redirects. The transports of this package also
+// ignore the proxy variables, so credentials go only to the configured server.
 func newClient(transport http.RoundTripper, timeout time.Duration) *http.Client {
 	return &http.Client{
 		Transport: transport, Timeout: timeout,
@@ -77,8 +78,9 @@ func HTTPProblem(err error) *problem.Problem {
 	return found
 }
 
-// CheckHTTPCredentials returns the problem for which a client of NewHTTPClient does not use its
-// changed files, or nil. An idle client would never test them, so this calls sendRequest when due.
+// CheckHTTPCredentials returns the reason why a client of NewHTTPClient has rejected its changed
+// credential files, or nil. An idle client would never test them, so this calls sendRequest when a
+// test is due.
 func CheckHTTPCredentials(client *http.Client, sendRequest func()) error {
 	t := client.Transport.(*rotatingTransport)
 	found, _ := t.config.readFiles() // The request meets the same error.
@@ -107,7 +109,7 @@ func (t *rotatingTransport) RoundTrip(request *http.Request) (*http.Response, er
 		if err != nil || found == current.files || !isRefusal(response) {
 			return response, sendErr
 		}
-		_ = response.Body.Close() // The server may have followed the files that have failed before.
+		_ = response.Body.Close() // The server may by now expect the credentials that it rejected earlier.
 	}
 	if err == nil {
 		next.login, err = newHTTPLogin(found, t.config.Section)
@@ -138,9 +140,10 @@ func (t *rotatingTransport) test(request *http.Request, next httpVersion, previo
 	next.login.transport.CloseIdleConnections()
 	response, err = previous.send(request)
 	// A login with few rights gets 403 for some requests, and is still better than one that gets 401.
-	if loginError(response, err) == nil || isUnknownLogin && err == nil && response.StatusCode == http.StatusForbidden {
+	previousIsBetter := isUnknownLogin && err == nil && response.StatusCode == http.StatusForbidden
+	if loginError(response, err) == nil || previousIsBetter {
 		t.reject(next, failure)
-	} else if err == nil { // The server refuses both. During an outage, nothing is known.
+	} else if err == nil { // The server refuses both logins. Without a response, the test decides nothing.
 		t.adopt(next)
 	}
 	return response, err
@@ -163,7 +166,8 @@ func isRefusal(response *http.Response) bool {
 
 func loginError(response *http.Response, err error) error {
 	if isRefusal(response) {
-		return problem.WithCode(problem.AuthenticationFailed, fmt.Errorf("the server refuses the login: it answers %d", response.StatusCode))
+		return problem.WithCode(problem.AuthenticationFailed,
+			fmt.Errorf("the server refuses the login: it answers %d", response.StatusCode))
 	}
 	return err
 }
@@ -216,14 +220,16 @@ func newHTTPLogin(found httpFiles, section string) (*httpLogin, error) {
 	}
 	for i, h := range found.headers {
 		if !printableASCII.MatchString(h.value) {
-			return nil, problem.WithCode(problem.CredentialsInvalid, fmt.Errorf("the file of header %s is not one line of printable ASCII", h.name), problem.HeaderDetail(i))
+			cause := fmt.Errorf("the file of header %s is not one line of printable ASCII", h.name)
+			return nil, problem.WithCode(problem.CredentialsInvalid, cause, problem.HeaderDetail(i))
 		}
 	}
 	transport := &http.Transport{TLSClientConfig: tlsConfig, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxHeaderBytes}
 	return &httpLogin{found, stepTransport{transport, httpSettings{url: section + ".url", tls: section + ".tls"}}}, nil
 }
 
-// send leaves the request usable for another try.
+// send sends a copy of the request with this login's credentials, so that the original can be sent
+// again.
 func (l *httpLogin) send(original *http.Request) (response *http.Response, err error) {
 	request := original.Clone(original.Context())
 	if original.GetBody != nil {

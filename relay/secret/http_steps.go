@@ -14,10 +14,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// httpSettings are the names of the settings that govern the requests to one server.
+// httpSettings names the settings for a server's URL and TLS, so that errors can point to them.
 type httpSettings struct{ url, tls string }
 
-// httpStep is the part of a request that has begun last.
+// httpStep is the phase that a request has reached.
 type httpStep int
 
 const (
@@ -27,11 +27,12 @@ const (
 	stepResponse
 )
 
-// ErrNotHTTP replaces Go's error, which quotes the response. That may echo the login.
+// ErrNotHTTP means that the server does not speak HTTP/1. It replaces Go's error, which quotes the
+// response and so could reveal echoed credentials.
 var ErrNotHTTP = errors.New("the response is not HTTP/1")
 
-// stepTransport names the step at which a request has failed, and the setting that governs it. It
-// follows the request, because the error of a timeout is the same at every step.
+// stepTransport adds to an error the step at which the request has failed, and the setting to
+// check. It traces the request, because a timeout gives the same error at every step.
 type stepTransport struct {
 	*http.Transport
 	settings httpSettings

@@ -24,7 +24,7 @@ type Identity struct{ cache *cache[CloudCredentials] }
 // that for Kafka.
 type Service string
 
-// The services.
+// The services that accept a cloud identity.
 const (
 	ForDatabase Service = "database"
 	ForKafka    Service = "kafka"
@@ -56,7 +56,7 @@ func newIdentity(fetch func(context.Context) (CloudCredentials, error)) *Identit
 			found, err := fetch(ctx)
 			return found, found.expires, err
 		},
-		// A token ends with the credentials behind it, so those are renewed with half of their life left.
+		// A token expires with the credentials that sign it, so they are renewed at half their lifetime.
 		renewAfter: 0.5,
 		// A missing permission is the usual cause of a refusal, and new credentials do not help with
 		// that.
@@ -90,7 +90,8 @@ func identityProblem(code problem.Code, err error) error {
 	return problem.WithCode(code, fmt.Errorf("get cloud credentials: %w", err), problem.DetailIdentity)
 }
 
-// CloudCredentials are what a provider has given out. They are immutable and comparable.
+// CloudCredentials are the keys or the access token from a cloud provider. They are immutable and
+// comparable.
 type CloudCredentials struct {
 	// AWS gives out keys that sign a token for each login. Azure and Google give out an accessToken
 	// instead.
@@ -102,7 +103,7 @@ type CloudCredentials struct {
 	expires time.Time
 }
 
-// HasExpired is false for the zero value.
+// HasExpired reports whether the credentials have expired. It is false for the zero value.
 func (c CloudCredentials) HasExpired() bool { return hasPassed(c.expires) }
 
 // DatabasePassword returns the password for one connection of a user to the server at host:port.

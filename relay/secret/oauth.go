@@ -54,7 +54,7 @@ type OAuth struct {
 	cache        *cache[string]
 }
 
-// NewOAuth sends no request.
+// NewOAuth returns an OAuth client without a token. It sends no request.
 func NewOAuth(c settings.OAuth, files OAuthFiles) (*OAuth, error) {
 	tlsConfig, err := trusting(problem.DetailTokenCA, pemFile{c.CAFile, files.ca})
 	if err != nil {
@@ -101,8 +101,8 @@ func (o *OAuth) Accepted() {
 	}
 }
 
-// fetch makes one request. Its problem quotes only standard error codes, because a response may
-// echo the secret.
+// fetch requests a token, and returns it with its lifetime. Errors quote only standard error codes,
+// because a response may echo the secret.
 func (o *OAuth) fetch(ctx context.Context) (string, time.Duration, error) {
 	request, err := o.request(ctx)
 	if err != nil {
@@ -118,8 +118,8 @@ func (o *OAuth) fetch(ctx context.Context) (string, time.Duration, error) {
 	return readToken(body)
 }
 
-// requestToken reads one byte more than maxTokenResponse, so that readToken can refuse a longer
-// response.
+// requestToken sends a request and returns the response's status and body. It reads one byte more
+// than maxTokenResponse, so that readToken can refuse a longer response.
 func requestToken(client *http.Client, request *http.Request) (status int, body []byte, err error) {
 	response, err := client.Do(request)
 	if err != nil {
@@ -166,9 +166,10 @@ func IsBearerToken(token string) bool { return bearer.MatchString(token) }
 
 func readToken(body []byte) (string, time.Duration, error) {
 	var response tokenResponse
-	// The decoder's error would quote the response.
-	if len(body) > maxTokenResponse || json.Unmarshal(body, &response) != nil || !IsBearerToken(response.AccessToken) ||
-		(response.TokenType != "" && !strings.EqualFold(response.TokenType, "Bearer")) {
+	// The decoder's error is dropped, because it would quote the response.
+	isParsed := len(body) <= maxTokenResponse && json.Unmarshal(body, &response) == nil
+	hasBearerType := response.TokenType == "" || strings.EqualFold(response.TokenType, "Bearer")
+	if !isParsed || !hasBearerType || !IsBearerToken(response.AccessToken) {
 		return "", 0, endpointProblem(problem.AuthenticationFailed, errors.New("the endpoint's response contains no bearer token"))
 	}
 	life := defaultTokenLife
@@ -180,7 +181,8 @@ func readToken(body []byte) (string, time.Duration, error) {
 
 // tokenErrors are the codes of RFC 6749, section 5.2, and RFC 8707.
 var tokenErrors = []string{
-	"invalid_request", "invalid_client", "invalid_grant", "unauthorized_client", "unsupported_grant_type", "invalid_scope", "invalid_target",
+	"invalid_request", "invalid_client", "invalid_grant", "unauthorized_client",
+	"unsupported_grant_type", "invalid_scope", "invalid_target",
 }
 
 // statusProblem classifies an HTTP error response. 429 and 5xx are temporary.

@@ -13,7 +13,7 @@ import (
 // value is ready, and safe for concurrent use.
 type Rotation[Files comparable, Login any] struct {
 	mu sync.Mutex
-	// current is empty until a test has passed.
+	// current is the version in use. It is empty until a test has passed.
 	current version[Files, Login]
 	// failed is the version whose test has failed most recently, if failedAt is set.
 	failed   version[Files, Login]
@@ -26,7 +26,7 @@ type version[Files comparable, Login any] struct {
 	login *Login
 }
 
-// InUse returns nil until a test has passed.
+// InUse returns the current login, or nil until one has passed a test.
 func (r *Rotation[Files, Login]) InUse() *Login {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -40,7 +40,9 @@ func (r *Rotation[Files, Login]) InUse() *Login {
 // test returns the login that it has tried, also with an error, or nil if it could not make one. It
 // gets that login back when the same files are tested again, so that a login can keep its token and
 // its backoff.
-func (r *Rotation[Files, Login]) Reload(found Files, retestAfter time.Duration, test func(failed *Login) (*Login, error)) (isReplaced bool, err error) {
+func (r *Rotation[Files, Login]) Reload(
+	found Files, retestAfter time.Duration, test func(failed *Login) (*Login, error),
+) (isReplaced bool, err error) {
 	_, next, needsTest := r.compare(found, retestAfter)
 	if !needsTest {
 		return false, nil
@@ -55,8 +57,8 @@ func (r *Rotation[Files, Login]) Reload(found Files, retestAfter time.Duration, 
 	return false, err
 }
 
-// compare returns the version in use and that of found, which has a login only if it has failed
-// before.
+// compare reports whether the files in found need a test. It returns the version in use and the
+// version for found. If those files have failed before, next carries the login that was tried then.
 func (r *Rotation[Files, Login]) compare(found Files, retestAfter time.Duration) (current, next version[Files, Login], needsTest bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -87,14 +89,15 @@ func (r *Rotation[Files, Login]) reject(failed version[Files, Login], err error)
 	r.failed, r.failedAt, r.failure = failed, time.Now(), err
 }
 
-// lastFailure is nil unless files have failed since the ones in use were last seen.
+// lastFailure returns the error of the most recently rejected files. It is nil once the files on
+// disk are the ones in use again.
 func (r *Rotation[Files, Login]) lastFailure() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.failure
 }
 
-// forgetFailure needs mu.
+// forgetFailure clears the record of rejected files. The caller must hold mu.
 func (r *Rotation[Files, Login]) forgetFailure() {
 	r.failed, r.failedAt, r.failure = version[Files, Login]{}, time.Time{}, nil
 }

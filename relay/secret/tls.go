@@ -119,7 +119,8 @@ func IsTLSError(err error) bool {
 
 // ErrNoSubjectAltName replaces an error for which LacksSubjectAltName is true. Go's message reads
 // as if the host were wrong.
-var ErrNoSubjectAltName = errors.New("the server's certificate has no subject alternative name, and a Common Name is not enough: reissue it with one")
+var ErrNoSubjectAltName = errors.New("the server's certificate has no subject alternative name, " +
+	"and a Common Name is not enough: reissue it with one")
 
 // LacksSubjectAltName reports whether a server was refused because its certificate has only a
 // Common Name.

@@ -23,7 +23,8 @@ import (
 // and the settle, and the child's observer passes the answer to the test and waits for a reply.
 // The test replies at once, or with SIGKILL. The two talk in JSON, on standard input and output.
 
-// assignment is the first message to the child. A pipe needs no file system, and hides the URL.
+// assignment is the first message to the child process. It is sent through a pipe, which needs no
+// file system and hides the database URL.
 type assignment struct {
 	Settings    settings.Settings
 	DatabaseURL string
@@ -40,13 +41,15 @@ const (
 	// After warmUpBatches, a relay has caught up with its predecessor and its four workers have
 	// logged in. Only then do events count for the latency.
 	warmUpBatches = 8
-	// warmLife is how long a relay publishes after that.
+	// warmLife is how long a relay publishes after its warm-up before it is killed.
 	warmLife = 1500 * time.Millisecond
-	// maxLife ends a relay that gets too few answers. It includes a takeover that takes a lease.
+	// maxLife is the timeout for a relay that publishes too few batches. It leaves time to wait for
+	// the predecessor's lease to expire.
 	maxLife = 45 * time.Second
 )
 
-// startAndKill succeeds if it has killed a relay that was about to settle a batch.
+// startAndKill runs one relay in a child process and kills it. It succeeds if it has killed a relay
+// that was about to settle a batch.
 func (t *test) startAndKill(ctx context.Context) error {
 	ctx, kill := context.WithTimeout(ctx, maxLife)
 	defer kill()
@@ -65,7 +68,9 @@ func (t *test) startAndKill(ctx context.Context) error {
 	return nil
 }
 
-// followRelay returns true when it has withheld the reply to an answer.
+// followRelay sends the child its settings, and records the batches that it publishes. After
+// warmLife it withholds a reply, which stops the child just before a settle, and returns true. It
+// returns false if the child ends first.
 func (t *test) followRelay(from *json.Decoder, to *json.Encoder) bool {
 	if to.Encode(assignment{t.settings, t.settings.Database.URL()}) != nil {
 		return false
@@ -92,7 +97,8 @@ func (t *test) followRelay(from *json.Decoder, to *json.Encoder) bool {
 	}
 }
 
-// RunRelay is the child. It ends with its input, so it never outlives the test.
+// RunRelay runs the relay in the child process. It stops when its input is closed, so it never
+// outlives the test.
 func RunRelay(ctx context.Context, input io.Reader, output io.Writer) error {
 	from, to := json.NewDecoder(input), json.NewEncoder(output)
 	var given assignment

@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
 
-// Verdict sums a test up.
+// Verdict is the overall result of a test.
 type Verdict string
 
 const (
@@ -19,14 +19,14 @@ const (
 	Passed Verdict = "Passed"
 	// Failed: an event is lost, duplicated or out of order.
 	Failed Verdict = "Failed"
-	// Inconclusive: nothing is wrong, but no repeat has put the broker to the test.
+	// Inconclusive: no fault was found, but the broker never had to drop a repeated event.
 	Inconclusive Verdict = "Inconclusive"
 )
 
 // Result is the output of the command. Its JSON is public.
 type Result struct {
 	Verdict Verdict `json:"verdict"`
-	// Events were committed. The next four fields count some of them.
+	// Events is the number of committed events. The next four fields count subsets of them.
 	Events     int   `json:"events"`
 	Lost       int   `json:"lost"`
 	Duplicated int   `json:"duplicated"`
@@ -65,12 +65,13 @@ func (w *WakeUp) count(wasWoken bool) {
 
 // history is what has happened in a test.
 type history struct {
-	// written is in the order of the commits, because there is one writer.
+	// written lists the committed events. It is in the order of the commits, because there is one
+	// writer.
 	written []writtenEvent
 	kills   int
 	wakeUps WakeUp
 
-	// mu guards answers, to which the workers of a drain add.
+	// mu guards answers, which the workers of a draining relay update concurrently.
 	mu      sync.Mutex
 	answers map[string][]acknowledgement
 }
@@ -80,7 +81,8 @@ type writtenEvent struct {
 	at time.Time
 }
 
-// acknowledgement has a zero warmSince if its relay was still starting, or was a drain.
+// acknowledgement records when the broker acknowledged an event, and when the sending relay had
+// finished its warm-up. warmSince is zero during the warm-up and in a drain.
 type acknowledgement struct{ at, warmSince time.Time }
 
 func (h *history) acknowledged(rows []string, warmSince time.Time) {
@@ -94,7 +96,8 @@ func (h *history) acknowledged(rows []string, warmSince time.Time) {
 	}
 }
 
-// judge ignores records with another payload. So an event whose record was altered counts as lost.
+// judge compares the topic's records with the events that were written. It ignores records with
+// another payload, so an event whose record was altered counts as lost.
 func (h *history) judge(records []event.Record, payload []byte) *Result {
 	r := &Result{Verdict: Passed, Events: len(h.written), Kills: h.kills, WakeUp: h.wakeUps}
 	copies, newest := map[writtenRow]int{}, map[string]int64{}

@@ -27,9 +27,10 @@ var sqlFiles embed.FS
 var templates = postgres.ParseTemplates(sqlFiles)
 
 const (
-	// leaseSeconds bounds each takeover if a pooler keeps the session of a killed relay.
+	// leaseSeconds is the lease of the test's relays. It bounds each takeover if a pooler keeps the
+	// session of a killed relay.
 	leaseSeconds = 10
-	// patience bounds each step in the database. It is below a pod's default grace period.
+	// patience is the timeout for each step in the database. It is below a pod's default grace period.
 	patience = 20 * time.Second
 )
 
@@ -75,11 +76,13 @@ func databaseConfig(s settings.Settings) postgres.Config {
 	}
 }
 
-// scratchSettings take over only how the fleet reaches its servers, and whether it polls. Locks and
-// the channel of notifications follow from the table, so none is shared with the fleet.
+// scratchSettings returns the settings of the test's relays. It copies only the fleet's connections
+// and its polling. Locks and the notification channel derive from the table, so none is shared with
+// the fleet.
 func scratchSettings(fleet settings.Settings, topic string) (settings.Settings, error) {
 	if namesTopic(fleet, topic) {
-		return settings.Settings{}, fmt.Errorf("the settings name topic %q, whose consumers would get the events of the test: choose another scratch topic", topic)
+		return settings.Settings{}, fmt.Errorf("the settings name topic %q, whose consumers would get the events of the test: "+
+			"choose another scratch topic", topic)
 	}
 	if fleet.Database.Pooling == settings.PoolingTransaction && fleet.Database.URL() == "" {
 		return settings.Settings{}, errors.New("exactly-once delivery needs a session, which database.pooling Transaction lacks: " +
@@ -102,14 +105,17 @@ func scratchSettings(fleet settings.Settings, topic string) (settings.Settings, 
 	return settings.ParseWith(file, settings.Overrides{DatabaseURL: s.Database.URL()})
 }
 
-// namesTopic includes a topic that the fleet has replaced, because it may still have consumers.
+// namesTopic reports whether the fleet's settings refer to a topic. That includes a topic that the
+// fleet has replaced, because it may still have consumers.
 func namesTopic(s settings.Settings, topic string) bool {
 	replaced := s.Destination.Replaces
-	return topic == s.Topic || topic == replaced.Topic ||
-		fitsTemplate(s.TableMapping().TopicTemplate, topic) || fitsTemplate(replaced.TopicFrom.Template, topic)
+	isCurrent := topic == s.Topic || fitsTemplate(s.TableMapping().TopicTemplate, topic)
+	isReplaced := topic == replaced.Topic || fitsTemplate(replaced.TopicFrom.Template, topic)
+	return isCurrent || isReplaced
 }
 
-// fitsTemplate is false for a template of columns alone, which would leave no topic for a test.
+// fitsTemplate reports whether a topic template can produce this topic. A template without fixed
+// text is ignored, because it matches every name and would leave no topic for a test.
 func fitsTemplate(template, topic string) bool {
 	parts, pattern := settings.TableMapping{TopicTemplate: template}.TopicParts(), ""
 	for _, part := range parts {
@@ -118,11 +124,12 @@ func fitsTemplate(template, topic string) bool {
 			pattern += ".*"
 		}
 	}
-	fits, _ := regexp.MatchString("^"+pattern+"$", topic) // A template that is no pattern names no topic.
+	fits, _ := regexp.MatchString("^"+pattern+"$", topic) // An invalid pattern matches no topic.
 	return fits && slices.ContainsFunc(parts, func(p settings.TopicPart) bool { return p.Text != "" })
 }
 
-// checkDatabase tries both logins, and returns the role of the relays.
+// checkDatabase tests the logins of the fleet and of the schema's owner, and returns the relays'
+// role.
 func (s *scratch) checkDatabase(ctx context.Context, ignorePublications bool) (role string, _ error) {
 	db, err := postgres.Open(databaseConfig(s.settings)) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
@@ -144,7 +151,8 @@ func (s *scratch) checkDatabase(ctx context.Context, ignorePublications bool) (r
 	case owner.Database != relays.Database:
 		return "", errors.New("the owner's URI names another database than the fleet uses")
 	case !mayCreate:
-		return "", fmt.Errorf("role %s lacks CREATE on database %s, which a new schema needs: grant it, or give another login in --owner-uri-file",
+		return "", fmt.Errorf("role %s lacks CREATE on database %s, which a new schema needs: "+
+			"grant it, or give another login in --owner-uri-file",
 			sqlstore.Quoted(owner.Role), sqlstore.Quoted(owner.Database))
 	case ignorePublications:
 		return relays.Role, nil
@@ -163,7 +171,8 @@ func (s *scratch) checkPublications(ctx context.Context, relays *postgres.DB) er
 		found, err = postgres.QueryRows[publication](ctx, relays, s.render("selftest_publications"))
 	}
 	if err != nil {
-		return fmt.Errorf("cannot tell whether a publication would send the scratch tables to a subscriber, which stops it: %w; %s", err, wayOut)
+		return fmt.Errorf("cannot tell whether a publication would send the scratch tables to a subscriber, which stops it: %w; %s",
+			err, wayOut)
 	}
 	var names []string
 	for _, p := range found {
@@ -176,7 +185,8 @@ func (s *scratch) checkPublications(ctx context.Context, relays *postgres.DB) er
 		"and a subscriber that lacks them would stop replicating for good: %s", strings.Join(names, " and "), wayOut)
 }
 
-// create makes everything in one transaction. The role gets the usual grants of relays.
+// create creates the scratch schema and its tables in one transaction. The role gets the usual
+// grants of relays.
 func (s *scratch) create(ctx context.Context, role string) error {
 	ddl, err := relay.PrintSchema(s.settings, schema.Changes{Role: role})
 	if err != nil {
@@ -190,8 +200,8 @@ func (s *scratch) create(ctx context.Context, role string) error {
 	return nil
 }
 
-// remove tries again, because the database may be in the outage that has ended the test, and the
-// backend of a killed relay may still hold a lock.
+// remove drops the scratch schema. After an error it tries again, because the database may be in
+// the outage that has ended the test, and the backend of a killed relay may still hold a lock.
 func (s *scratch) remove(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -223,7 +233,8 @@ func (s *scratch) insert(ctx context.Context) ([]writtenRow, error) {
 	return rows, nil
 }
 
-// payload tells the records of this run from any others.
+// payload returns the payload of all test events. It is unique to this run, and so identifies its
+// records.
 func (s *scratch) payload() []byte { return fmt.Appendf(nil, `{"selftest": %q}`, s.table.Schema) }
 
 func (s *scratch) render(name string) string {

@@ -27,9 +27,10 @@ import (
 
 // Options are the inputs of a test besides the fleet's settings.
 type Options struct {
-	// Topic must exist and be empty. It keeps the records of the test.
+	// Topic is the scratch topic, which must exist and be empty. It keeps the records of the test.
 	Topic string
-	// OwnerURIFile has the login that makes the schema. Without it, the fleet's login does.
+	// OwnerURIFile is a file with the database URI of the login that creates the schema. By default,
+	// the fleet's login is used.
 	OwnerURIFile string
 	// IgnorePublications runs the test although logical replication publishes all tables.
 	IgnorePublications bool
@@ -42,19 +43,20 @@ type Options struct {
 const (
 	// clientName appears in pg_stat_activity and in the Kafka client ID.
 	clientName = "selftest"
-	// writeEvery stays well below the 100 commits a second at which relays begin to poll.
+	// writeEvery is the interval between the test's commits. It stays well below the 100 commits a
+	// second at which relays begin to poll.
 	writeEvery = 50 * time.Millisecond
 )
 
-// test is one run.
+// test holds the state of one run of the self-test.
 type test struct {
 	Options
 	*scratch
 	history history
 }
 
-// Run returns a result if it has come as far as reading the topic back. There is an error beside
-// that result if the scratch outbox could not be removed.
+// Run performs the self-test. It returns a result if it gets as far as reading the topic back. It
+// returns both a result and an error if the scratch outbox could not be removed.
 func Run(ctx context.Context, fleet settings.Settings, options Options) (_ *Result, err error) {
 	s, err := openScratch(fleet, options) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
@@ -103,8 +105,9 @@ func (t *test) run(ctx context.Context) (*Result, error) {
 	return result, nil
 }
 
-// hasGaps detects compaction without the right to read the topic's configuration. An event that was
-// never appended leaves no gap between the offsets.
+// hasGaps reports whether offsets are missing within a partition. This detects compaction without
+// the right to read the topic's configuration. An event that was never appended leaves no gap
+// between the offsets.
 func hasGaps(records []event.Record) bool {
 	for i := 1; i < len(records); i++ {
 		if records[i].Partition == records[i-1].Partition && records[i].Offset > records[i-1].Offset+1 {
@@ -178,7 +181,8 @@ func openRelay(s settings.Settings, observer pipeline.Observer) (*relay.Relay, e
 	return relay.Open(s, relay.Options{Name: clientName, Grace: time.Second, Observer: observer})
 }
 
-// checkTopic asks for one record only, because a topic that is named by mistake may be huge.
+// checkTopic checks that the scratch topic exists, is accessible and is empty. It reads at most one
+// record per partition, because a topic that is named by mistake may be huge.
 func checkTopic(ctx context.Context, s settings.Settings) error {
 	reader, err := relay.OpenReader(s, clientName)
 	if err != nil {

@@ -24,36 +24,39 @@ import (
 )
 
 const (
-	// queueSize spans take about 4 MB.
+	// queueSize is how many spans can wait for export. A full queue takes about 4 MB.
 	queueSize       = 16_384
 	spansPerRequest = 1000
-	// linger is how long a span waits for others.
+	// linger is how long the exporter waits for more spans before it sends a partial request.
 	linger                 = time.Second
 	requestTimeout         = 10 * time.Second
 	minBackoff, maxBackoff = time.Second, 30 * time.Second
-	// maxRetryAfter keeps a wrong header from ending the exports for good.
+	// maxRetryAfter caps the collector's Retry-After, so that a wrong header cannot stop exports for
+	// good.
 	maxRetryAfter = 5 * time.Minute
-	// flushTimeout is all that a collector can add to a shutdown.
+	// flushTimeout limits how long the last export can delay a shutdown.
 	flushTimeout = time.Second
 	tracesPath   = "/v1/traces"
-	// failuresToReport in a row are more than a collector's restart or a brief overload causes.
+	// failuresToReport is how many exports must fail in a row before the collector is reported as
+	// failing. A restart or a brief overload causes fewer.
 	failuresToReport = 3
 )
 
-// Config requires all but Fleet, Instance and Topic.
+// Config configures an Exporter. All fields but Fleet, Instance and Topic are required.
 type Config struct {
 	settings.Collector
 
 	// Fleet and Instance name the service and its process.
 	Fleet    settings.Fleet
 	Instance string
-	// Topic is that of events that name none.
+	// Topic is the default topic, for events without their own.
 	Topic string
 	// Counted gets the number of spans that the collector has accepted, and of those that are lost.
 	// Failed gets the causes.
 	Counted func(exported, dropped int)
 	Failed  func(error)
-	// Judged gets OK after each export, and the collector's problem after one that shows it.
+	// Judged receives the collector's health: OK after each successful export, and a problem after a
+	// refused login or repeated failures.
 	Judged func(code problem.Code, details []string)
 }
 
@@ -101,8 +104,8 @@ func (e *Exporter) Run(ctx context.Context) {
 	}
 }
 
-// CheckCredentials returns the problem for which changed credential files are not used, or nil. It
-// tests them with an export of no spans, and may run beside Run.
+// CheckCredentials returns the reason why changed credential files were rejected, or nil. It tests
+// them with an empty export, and may be called concurrently with Run.
 func (e *Exporter) CheckCredentials(ctx context.Context) error {
 	return secret.CheckHTTPCredentials(e.client, func() {
 		if response, err := e.send(ctx, nil); err == nil {
@@ -157,7 +160,8 @@ var retriable = []int{http.StatusTooManyRequests, http.StatusBadGateway, http.St
 
 const protocolAdvice = "tracing.collector.url must be the endpoint for OTLP over HTTP, usually on port 4318, not that for gRPC"
 
-// export keeps the pending spans if another try may succeed. Its error never quotes the response.
+// export sends the pending spans, and keeps them if a retry may succeed. Its error never quotes the
+// response.
 func (e *Exporter) export(ctx context.Context) error {
 	status, body, err := e.post(ctx)
 	switch found := secret.HTTPProblem(err); {
@@ -198,7 +202,7 @@ func (e *Exporter) post(ctx context.Context) (status int, body []byte, err error
 		return 0, nil, err
 	}
 	defer func() { _ = response.Body.Close() }()
-	body, _ = io.ReadAll(response.Body) // The status decides.
+	body, _ = io.ReadAll(response.Body) // The status is enough if the body cannot be read.
 	e.retryAfter = parseRetryAfter(response.Header.Get("Retry-After"))
 	return response.StatusCode, body, nil
 }
@@ -227,10 +231,16 @@ func (e *Exporter) request() *collectorpb.ExportTraceServiceRequest {
 		service = e.config.Fleet.Name + "-relay"
 	}
 	attributes := slices.DeleteFunc([]*commonpb.KeyValue{
-		attribute("service.name", service), attribute("service.namespace", e.config.Fleet.Namespace), attribute("service.instance.id", e.config.Instance),
+		attribute("service.name", service),
+		attribute("service.namespace", e.config.Fleet.Namespace),
+		attribute("service.instance.id", e.config.Instance),
 	}, func(a *commonpb.KeyValue) bool { return a.GetValue().GetStringValue() == "" })
 	return &collectorpb.ExportTraceServiceRequest{ResourceSpans: []*tracepb.ResourceSpans{{
-		Resource:   &resourcepb.Resource{Attributes: attributes},
-		ScopeSpans: []*tracepb.ScopeSpans{{Scope: &commonpb.InstrumentationScope{Name: "relayfleet"}, SchemaUrl: schemaURL, Spans: e.pending}},
+		Resource: &resourcepb.Resource{Attributes: attributes},
+		ScopeSpans: []*tracepb.ScopeSpans{{
+			Scope:     &commonpb.InstrumentationScope{Name: "relayfleet"},
+			SchemaUrl: schemaURL,
+			Spans:     e.pending,
+		}},
 	}}}
 }

@@ -24,7 +24,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// span has no reference to a payload or header, so a queue of them is small.
+// span is a span that waits for export. It has no reference to a payload or header, so a queue of
+// them is small.
 type span struct {
 	parent         trace.SpanContext
 	topic, eventID string
@@ -33,8 +34,8 @@ type span struct {
 	failure string
 }
 
-// QueueSpans queues a span for each sampled event that has a final outcome. It follows the send
-// that began at sentAt.
+// QueueSpans queues a span for each sampled event that has a final outcome. Call it after a send,
+// with the time at which that send began.
 func (e *Exporter) QueueSpans(ctx context.Context, events []event.Event, outcomes []event.Outcome, sentAt time.Time) {
 	end, dropped := time.Now(), 0
 	for i, outcome := range outcomes {
@@ -46,7 +47,14 @@ func (e *Exporter) QueueSpans(ctx context.Context, events []event.Event, outcome
 		if !parent.IsSampled() {
 			continue
 		}
-		s := span{parent: parent, topic: cmp.Or(sent.Topic, e.config.Topic), eventID: sent.ID, start: sentAt, end: end, failure: outcome.Reason}
+		s := span{
+			parent:  parent,
+			topic:   cmp.Or(sent.Topic, e.config.Topic),
+			eventID: sent.ID,
+			start:   sentAt,
+			end:     end,
+			failure: outcome.Reason,
+		}
 		if !sent.CreatedAt.IsZero() && sent.CreatedAt.Before(sentAt) { // The database's clock may be ahead.
 			s.start = sent.CreatedAt
 		}
@@ -79,18 +87,21 @@ var (
 	operationType = attribute("messaging.operation.type", "send")
 )
 
-// message has the kind CLIENT, because PRODUCER would say that the record carries this span's
-// context.
+// message converts the span to its OTLP form. Its kind is CLIENT, because PRODUCER would say that
+// the record carries this span's context.
 func (s *span) message() *tracepb.Span {
 	traceID, parentID, id := s.parent.TraceID(), s.parent.SpanID(), make([]byte, len(trace.SpanID{}))
 	_, _ = rand.Read(id) // It never fails.
+	const remoteParent = tracepb.SpanFlags_SPAN_FLAGS_CONTEXT_HAS_IS_REMOTE_MASK | tracepb.SpanFlags_SPAN_FLAGS_CONTEXT_IS_REMOTE_MASK
 	m := &tracepb.Span{
 		TraceId: traceID[:], ParentSpanId: parentID[:], SpanId: id, TraceState: s.parent.TraceState().String(),
-		Flags: uint32(s.parent.TraceFlags()) | uint32(tracepb.SpanFlags_SPAN_FLAGS_CONTEXT_HAS_IS_REMOTE_MASK|tracepb.SpanFlags_SPAN_FLAGS_CONTEXT_IS_REMOTE_MASK),
+		Flags: uint32(s.parent.TraceFlags()) | uint32(remoteParent),
 		Name:  validText("send " + s.topic), Kind: tracepb.Span_SPAN_KIND_CLIENT,
 		StartTimeUnixNano: uint64(s.start.UnixNano()), EndTimeUnixNano: uint64(s.end.UnixNano()),
 		Attributes: []*commonpb.KeyValue{
-			system, operationName, operationType, attribute("messaging.destination.name", s.topic), attribute("messaging.message.id", s.eventID),
+			system, operationName, operationType,
+			attribute("messaging.destination.name", s.topic),
+			attribute("messaging.message.id", s.eventID),
 		},
 	}
 	if s.failure != "" {
@@ -104,5 +115,6 @@ func attribute(key, value string) *commonpb.KeyValue {
 	return &commonpb.KeyValue{Key: key, Value: &commonpb.AnyValue{Value: &commonpb.AnyValue_StringValue{StringValue: validText(value)}}}
 }
 
-// validText keeps one row from making a whole request invalid or too large.
+// validText truncates a text and replaces invalid UTF-8. That keeps one row from making a whole
+// request invalid or too large.
 func validText(text string) string { return strings.ToValidUTF8(text[:min(len(text), 1000)], "?") }

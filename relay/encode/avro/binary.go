@@ -8,8 +8,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/limit"
 )
 
-// maxBinaryDepth counts records, arrays and maps. Linked lists reach more levels than JSON is
-// given.
+// maxBinaryDepth limits how deeply records, arrays and maps may nest in binary Avro. It is higher
+// than the limit for JSON, because linked lists nest deeply.
 const maxBinaryDepth = 1000
 
 var (
@@ -28,7 +28,8 @@ func (s *Schema) CheckBinary(data []byte) error {
 	return r.err
 }
 
-// reader keeps its first error, after which it reads only zeros.
+// reader walks through binary Avro to validate it. It keeps its first error, after which it reads
+// only zeros.
 type reader struct {
 	rest      []byte
 	stepsLeft int

@@ -16,7 +16,8 @@ import (
 type defaults struct {
 	fields  []*field
 	pending map[*field]any
-	// steps counts values and bytes. A default can include others, and so double with each level.
+	// steps counts the values and bytes encoded so far, to limit the work. A default can include other
+	// defaults, so its size can double with each level.
 	steps int
 }
 
@@ -34,7 +35,8 @@ func (d *defaults) encodeAll() error {
 	return nil
 }
 
-// encodeField ignores a default that is invalid, or includes itself.
+// encodeField encodes a field's default, unless that was done before. It ignores a default that is
+// invalid, or includes itself.
 func (d *defaults) encodeField(f *field) {
 	value, isPending := d.pending[f]
 	if !isPending {
@@ -93,8 +95,8 @@ func (d *defaults) appendValue(out []byte, n *node, value any) (_ []byte, isVali
 	}
 }
 
-// appendUnion takes the first branch that fits, but a float for a string only if no other branch
-// does.
+// appendUnion encodes a default with the first branch of the union that fits. For a string such as
+// "NaN", float branches are tried last.
 func (d *defaults) appendUnion(out []byte, n *node, value any) (_ []byte, isValid bool) {
 	_, isString := value.(string)
 	for _, isLastResort := range []bool{false, true} {

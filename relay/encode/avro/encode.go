@@ -28,15 +28,16 @@ type encoder struct {
 	// stepsLeft and maxOut stop nested unions and repeated defaults from taking time and memory
 	// without bound.
 	stepsLeft, maxOut int
-	// exceeded stays set, also if another branch of a union would be within the limits.
+	// exceeded is the error of a limit that was exceeded. It stays set even if another branch of a
+	// union would be within the limits.
 	exceeded error
 }
 
 var encoders = sync.Pool{New: func() any { return new(encoder) }}
 
 const (
-	// maxSteps take about two seconds. The largest payload needs half of them, unless its unions have
-	// many records to try.
+	// maxSteps limits the work of encoding one payload to about two seconds. The largest payload needs
+	// half of that, unless its unions have many records to try.
 	maxSteps = 12_000_000
 	// cheapPerStep is how many fields, branches or items can be passed over in the time of one step.
 	cheapPerStep = 16
@@ -58,7 +59,13 @@ func (s *Schema) AppendJSON(dst, text []byte, recordName string) ([]byte, error)
 	e, _ := encoders.Get().(*encoder)
 	defer e.release()
 	steps := min(100_000+100*len(text), maxSteps)
-	*e = encoder{Document: document, out: dst, members: e.members[:0], stepsLeft: steps, maxOut: len(dst) + min(1<<20+8*len(text), maxOutBytes)}
+	*e = encoder{
+		Document:  document,
+		out:       dst,
+		members:   e.members[:0],
+		stepsLeft: steps,
+		maxOut:    len(dst) + min(1<<20+8*len(text), maxOutBytes),
+	}
 	root := s.root
 	if root.kind == "union" && recordName != "" {
 		at := root.branchNamed(recordName)
@@ -79,8 +86,9 @@ func (s *Schema) AppendJSON(dst, text []byte, recordName string) ([]byte, error)
 	}
 }
 
-// preferWrongValue encodes the document again, because a wrong value may follow the unknown or
-// missing member at which the first pass has stopped.
+// preferWrongValue chooses the error to report: a wrong value if there is one, or else first. It
+// encodes the document again, because the first pass may have stopped at an unknown or missing
+// member before it reached the wrong value.
 func (e *encoder) preferWrongValue(root *node, first *misfit) *misfit {
 	e.ignoresMembers = true
 	switch wrong := e.encode(root, 0); {
@@ -116,15 +124,17 @@ func (e *encoder) checkLimits() error {
 	return e.exceeded
 }
 
-// scalar counts the work, because each branch of a union reads the value again.
+// scalar returns the text of a scalar and charges the read to stepsLeft, because each branch of a
+// union reads the value again.
 func (e *encoder) scalar(at int) []byte {
 	e.stepsLeft -= e.Steps(at)
 	return e.Scalar(at)
 }
 
-// misfit says where a value does not fit, and why. It holds nothing of the value.
+// misfit is an error that says where and why a value does not fit the schema. It never contains the
+// value.
 type misfit struct {
-	// path is from the value up to the root.
+	// path lists the fields and indexes that lead to the value, innermost first.
 	path              []string
 	problem           string
 	onlyMembersDiffer bool
@@ -146,7 +156,7 @@ func (m *misfit) Error() string {
 	return fmt.Sprintf("field %.200q %s", strings.TrimPrefix(strings.Join(steps, ""), "."), m.problem)
 }
 
-// encode appends the value with the index at.
+// encode appends the document's value at index at to the output, as Avro type n.
 func (e *encoder) encode(n *node, at int) *misfit {
 	e.stepsLeft--
 	if e.checkLimits() != nil {
@@ -197,7 +207,8 @@ func (e *encoder) encodeRecord(n *node, at int) *misfit {
 	return nil
 }
 
-// encodeCollection writes one block. A map's keys are data, so a path has * for them.
+// encodeCollection encodes an array or map as a single Avro block. Errors show * in place of a
+// map's key, because keys are payload data.
 func (e *encoder) encodeCollection(n *node, at int) *misfit {
 	if count := e.Count(at); count > 0 {
 		e.out = appendLong(e.out, int64(count))

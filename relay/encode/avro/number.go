@@ -17,7 +17,8 @@ import (
 
 var numberLimits = limit.JSON{MiB: 1}
 
-// parseNumber takes a JSON number, which may have stood in a string.
+// parseNumber validates and parses a JSON number. The text may come from a JSON string, so it is
+// not yet known to be a number.
 func parseNumber(text []byte) (n jsondoc.Number, _ *misfit) {
 	if v := jsontext.Value(text); v.Kind() != '0' || len(bytes.TrimSpace(text)) != len(text) || !v.IsValid() {
 		return n, refuse("is not a number")
@@ -31,7 +32,7 @@ func parseNumber(text []byte) (n jsondoc.Number, _ *misfit) {
 func appendInteger(out []byte, n *node, text []byte) ([]byte, *misfit) {
 	value, err := strconv.ParseInt(string(text), 10, 64)
 	var plain [20]byte
-	if err != nil || !bytes.Equal(text, strconv.AppendInt(plain[:0], value, 10)) { // All but the plainest form, such as 1.0 or 1e3.
+	if err != nil || !bytes.Equal(text, strconv.AppendInt(plain[:0], value, 10)) { // Slow path for forms such as 1.0 or 1e3.
 		parsed, failure := parseNumber(text)
 		if failure != nil {
 			return nil, failure
@@ -42,20 +43,22 @@ func appendInteger(out []byte, n *node, text []byte) ([]byte, *misfit) {
 		}
 		value, err = strconv.ParseInt(digits, 10, 64)
 	}
-	if err != nil || n.kind == "int" && (value < math.MinInt32 || value > math.MaxInt32) {
+	overflowsInt := n.kind == "int" && (value < math.MinInt32 || value > math.MaxInt32)
+	if err != nil || overflowsInt {
 		return nil, refuse("is out of the range of " + n.kind)
 	}
 	if n.isTimeOfDay() && (value < 0 || value >= int64(24*time.Hour/timeTypes[n.logicalType].unit)) {
 		return nil, refuse("is out of the range of " + n.logicalType)
 	}
 	if n.isTimestampIn1970(value) && bytes.IndexByte(text, '.') >= 0 { // Jackson and extract(epoch) write seconds in this way.
-		return nil, refuse("has a decimal point and would be a time in 1970 as " + n.logicalType + ", so it may count seconds: write RFC 3339, or an integer")
+		return nil, refuse("has a decimal point and would be a time in 1970 as " + n.logicalType +
+			", so it may count seconds: write RFC 3339, or an integer")
 	}
 	return appendLong(out, value), nil
 }
 
-// appendFloat takes the nearest float. That is exact if the float, printed with as many digits, is
-// the number again.
+// appendFloat appends the float or double that is nearest to a JSON number. The result counts as
+// rounded unless printing it gives the same number again.
 func appendFloat(out []byte, n *node, text []byte) (_ []byte, isRounded bool, _ *misfit) {
 	bits := 64
 	if n.kind == "float" {
@@ -70,10 +73,15 @@ func appendFloat(out []byte, n *node, text []byte) (_ []byte, isRounded bool, _ 
 	return appendFloatBits(out, n, value), !isExact, nil
 }
 
-// nonFinite has the strings that PostgreSQL, Jackson and Avro's JSON encoding write for what JSON
-// has no number for.
+// nonFinite maps the strings that PostgreSQL, Jackson and Avro's JSON encoding write for NaN and
+// the infinities, which JSON numbers cannot express.
 var nonFinite = map[string]float64{
-	"NaN": math.NaN(), "Infinity": math.Inf(1), "+Infinity": math.Inf(1), "-Infinity": math.Inf(-1), "INF": math.Inf(1), "-INF": math.Inf(-1),
+	"NaN":       math.NaN(),
+	"Infinity":  math.Inf(1),
+	"+Infinity": math.Inf(1),
+	"-Infinity": math.Inf(-1),
+	"INF":       math.Inf(1),
+	"-INF":      math.Inf(-1),
 }
 
 func appendNonFinite(out []byte, n *node, text []byte) ([]byte, *misfit) {
@@ -105,7 +113,10 @@ func isPrintOf(n jsondoc.Number, value float64, precision, bits int) bool {
 }
 
 func (n *node) isDecimal() bool {
-	return n.logicalType == "decimal" && (n.kind == "bytes" || n.kind == "fixed") || n.logicalType == "big-decimal" && n.kind == "bytes"
+	if n.logicalType == "big-decimal" {
+		return n.kind == "bytes"
+	}
+	return n.logicalType == "decimal" && (n.kind == "bytes" || n.kind == "fixed")
 }
 
 // maxDecimalScale bounds the work for a decimal, which is padded to its scale and size.
@@ -141,11 +152,13 @@ func appendDecimal(out []byte, n *node, text []byte) ([]byte, *misfit) {
 	}
 }
 
-// mayBeCodePoints says whether the tagged string of a decimal is a number as text, and may also be
-// one in Avro's JSON encoding, which has a character for each byte: there, "2" is 0.50. Text with a
-// point and as many places as the scale counts as text.
+// mayBeCodePoints reports whether a decimal in a tagged union value, such as {"bytes": "2"}, is
+// ambiguous. As text, that is the number 2. Avro's JSON encoding reads each character as a byte,
+// which gives 0.50 at scale 2. A string with a decimal point and exactly as many places as the
+// scale always counts as text.
 func (n *node) mayBeCodePoints(text []byte) bool {
-	if n.logicalType != "decimal" || !n.isDecimal() || n.kind == "fixed" && len(text) != n.size {
+	hasWrongSize := n.kind == "fixed" && len(text) != n.size
+	if n.logicalType != "decimal" || !n.isDecimal() || hasWrongSize {
 		return false
 	}
 	if _, failure := parseNumber(text); failure != nil {
@@ -157,7 +170,8 @@ func (n *node) mayBeCodePoints(text []byte) bool {
 	return len(text) > 2*limit.Digits || len(new(big.Int).SetBytes(text).String()) <= n.precision
 }
 
-// twosComplement is big-endian, and as short as possible beyond minSize.
+// twosComplement returns an integer in big-endian two's complement, in as few bytes as possible but
+// at least minSize.
 func twosComplement(digits string, minSize int) []byte {
 	var value big.Int
 	value.SetString(digits, 10)

@@ -16,21 +16,22 @@ import (
 	"github.com/relayfleet/relayfleet/relay/limit"
 )
 
-// schemaLimits allow a thousand records that are each defined in a field of the one before.
+// schemaLimits bound the size and nesting of a schema. The depth allows 1,000 nested records.
 var schemaLimits = limit.JSON{MiB: 8, Depth: 4000}
 
-// parser accepts what Java's does in a registry: any name, a type that is used before its
-// definition or defined twice, and invalid defaults and logical types, which it ignores.
+// parser compiles Avro schemas. It is as lenient as the Java parser that registries use: it accepts
+// any name and a type that is used before its definition or defined twice, and it ignores invalid
+// defaults and logical types.
 type parser struct {
-	// named is by full name. The node of a type that is used and not yet defined has no kind.
+	// named maps full names to their types. A type that is used but not yet defined has an empty kind.
 	named map[string]*node
-	// repeated has the further definitions of named types.
+	// repeated holds the second and later definitions of named types, which must match the first.
 	repeated []*node
 	defaults defaults
 }
 
-// Parse takes the schemas that the last one refers to, and then the schema itself. Its time is
-// linear in their size.
+// Parse compiles an Avro schema. The last text is the schema itself, and the others are the schemas
+// that it refers to. The time is linear in their size.
 func Parse(texts ...string) (*Schema, error) {
 	p, s := parser{named: map[string]*node{}, defaults: defaults{pending: map[*field]any{}}}, &Schema{}
 	for _, text := range texts {
@@ -56,8 +57,8 @@ func Parse(texts ...string) (*Schema, error) {
 	return s, p.defaults.encodeAll()
 }
 
-// stringOrComment finds the comments that Java's parser allows, and the strings in which there are
-// none.
+// stringOrComment matches the comments that Java's parser allows in a schema. It also matches
+// strings, so that a // inside a string is not mistaken for a comment.
 var stringOrComment = regexp.MustCompile(`(?s)"(?:[^"\\]|\\.)*"?|//[^\n]*|/\*.*?(?:\*/|$)`)
 
 func decodeSchema(text string) (tree any, err error) {
@@ -154,7 +155,8 @@ func (p *parser) compileObject(from map[string]any, namespace string) (n *node, 
 // maxNameBytes bounds the memory of full names, each of which repeats its namespace.
 const maxNameBytes = 1000
 
-// compileNamed returns the first definition of the name.
+// compileNamed compiles a record, enum or fixed type. If the name is already defined, it returns
+// the first definition.
 func (p *parser) compileNamed(kind string, from map[string]any, namespace string) (_ *node, err error) {
 	if own, has := from["namespace"].(string); has {
 		namespace = own
@@ -228,11 +230,18 @@ func (p *parser) compileFields(record *node, from any, namespace string) (err er
 	return nil
 }
 
-// definingKeys has the member that each complex type needs.
-var definingKeys = map[string]string{"record": "fields", "error": "fields", "enum": "symbols", "fixed": "size", "array": "items", "map": "values"}
+// definingKeys maps each complex type to the JSON member that its definition requires.
+var definingKeys = map[string]string{
+	"record": "fields",
+	"error":  "fields",
+	"enum":   "symbols",
+	"fixed":  "size",
+	"array":  "items",
+	"map":    "values",
+}
 
-// typeOfField is the field itself if that has the members of a complex type, as Go's libraries
-// allow.
+// typeOfField returns the type definition of a record's field. That is usually its "type" member,
+// but Go's libraries also allow a complex type to be defined directly in the field's object.
 func typeOfField(field map[string]any) any {
 	kind, _ := field["type"].(string)
 	if key, isComplex := definingKeys[kind]; isComplex && field[key] != nil {
@@ -241,8 +250,8 @@ func typeOfField(field map[string]any) any {
 	return field["type"]
 }
 
-// setLogicalType ignores a decimal with invalid parameters. The users of the other logical types
-// check that they suit the kind.
+// setLogicalType reads the logical type from a definition, and ignores a decimal with invalid
+// parameters. Whether a logical type suits the underlying type is checked where it is used.
 func (n *node) setLogicalType(from map[string]any) {
 	n.logicalType, _ = from["logicalType"].(string)
 	if n.logicalType != "decimal" {
@@ -259,19 +268,31 @@ func (n *node) setLogicalType(from map[string]any) {
 	if value, has := from["scale"]; has {
 		scale = integer(value)
 	}
-	if precision <= 0 || scale < 0 || scale > precision || n.kind == "fixed" && float64(precision) > (8*float64(n.size)-1)*math.Log10(2) {
+	hasValidDigits := precision > 0 && scale >= 0 && scale <= precision
+	overflowsFixed := n.kind == "fixed" && float64(precision) > (8*float64(n.size)-1)*math.Log10(2)
+	if !hasValidDigits || overflowsFixed {
 		n.logicalType = ""
 		return
 	}
 	n.precision, n.scale = precision, scale
 }
 
-// isDefinedAs compares what decides the encoding of a value. Named types within the two are equal
-// if they are the same node.
+// isDefinedAs reports whether two type definitions encode values in the same way. Named types
+// nested in them are equal only if they are the same node.
 func (n *node) isDefinedAs(other *node) bool {
-	isSame := func(a, b *node) bool { return a == b || a != nil && b != nil && a.indexes == nil && a.isDefinedAs(b) }
-	return n.kind == other.kind && n.logicalType == other.logicalType && n.size == other.size && n.precision == other.precision &&
-		n.scale == other.scale && maps.Equal(n.indexes, other.indexes) && isSame(n.element, other.element) &&
+	isSame := func(a, b *node) bool {
+		if a == nil || b == nil {
+			return a == b
+		}
+		isNamed := a.indexes != nil
+		return a == b || (!isNamed && a.isDefinedAs(b))
+	}
+	hasSameType := n.kind == other.kind && n.logicalType == other.logicalType
+	hasSameParameters := n.size == other.size && n.precision == other.precision && n.scale == other.scale
+	if !hasSameType || !hasSameParameters || !maps.Equal(n.indexes, other.indexes) {
+		return false
+	}
+	return isSame(n.element, other.element) &&
 		slices.EqualFunc(n.branches, other.branches, isSame) &&
 		slices.EqualFunc(n.fields, other.fields, func(a, b field) bool { return isSame(a.node, b.node) })
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// takes says whether a JSON value of that kind can fit.
+// takes reports whether this Avro type can accept a JSON value of the given kind.
 func (n *node) takes(kind jsontext.Kind) bool {
 	switch n.kind {
 	case "null":
@@ -23,11 +23,11 @@ func (n *node) takes(kind jsontext.Kind) bool {
 	case "array":
 		return kind == '['
 	case "int":
-		return kind == '0' || kind == '"' && n.isTime()
+		return kind == '0' || (kind == '"' && n.isTime())
 	case "long", "float", "double": // JavaScript can write large integers only as strings, and JSON has no number for NaN.
 		return kind == '0' || kind == '"'
 	default:
-		return kind == '"' || kind == '0' && n.isDecimal()
+		return kind == '"' || (kind == '0' && n.isDecimal())
 	}
 }
 
@@ -49,7 +49,10 @@ func (n *node) wrongType(kind jsontext.Kind) *misfit {
 func (n *node) isFloat() bool { return n.kind == "float" || n.kind == "double" }
 
 func (n *node) isUUID() bool {
-	return n.logicalType == "uuid" && (n.kind == "string" || n.kind == "fixed" && n.size == len(uuid.UUID{}))
+	if n.logicalType != "uuid" {
+		return false
+	}
+	return n.kind == "string" || (n.kind == "fixed" && n.size == len(uuid.UUID{}))
 }
 
 func (e *encoder) encodeScalar(n *node, at int) (failure *misfit) {
@@ -100,7 +103,8 @@ func appendUUID(out []byte, n *node, text []byte) ([]byte, *misfit) {
 	}
 }
 
-// appendSymbol ignores the enum's default, which is for readers.
+// appendSymbol appends the index of an enum symbol. An unknown symbol is an error even if the enum
+// has a default, because that default is meant for readers.
 func appendSymbol(out []byte, n *node, text []byte) ([]byte, *misfit) {
 	index, isKnown := n.indexes[string(text)]
 	if !isKnown {
@@ -109,7 +113,8 @@ func appendSymbol(out []byte, n *node, text []byte) ([]byte, *misfit) {
 	return appendLong(out, int64(index)), nil
 }
 
-// appendBinary takes what JSON libraries make of bytes, and what PostgreSQL makes of bytea.
+// appendBinary encodes a JSON string as Avro bytes or fixed. The string is either Base64, as JSON
+// libraries write bytes, or \x and hexadecimal digits, as PostgreSQL writes bytea.
 func appendBinary(out []byte, n *node, text []byte) ([]byte, *misfit) {
 	decode := base64.StdEncoding.Strict().AppendDecode
 	if digits, isHex := bytes.CutPrefix(text, []byte(`\x`)); isHex {

@@ -10,7 +10,7 @@ package avro
 
 import "strings"
 
-// Schema is safe for concurrent use.
+// Schema is a compiled Avro schema. It is safe for concurrent use.
 type Schema struct{ root *node }
 
 // node is one type of a schema. Named types are shared, so nodes can form cycles.
@@ -23,7 +23,7 @@ type node struct {
 	fields []field
 	// indexes has the position of each field or symbol. Only named types have the map.
 	indexes map[string]int
-	// element is that of an array or map.
+	// element is the type of an array's items or a map's values.
 	element                *node
 	branches               []*node
 	size, precision, scale int
@@ -32,13 +32,14 @@ type node struct {
 type field struct {
 	name string
 	node *node
-	// whenAbsent is the encoded default, or else null, if isOptional.
+	// whenAbsent is what is written if a payload omits an optional field: the encoded default, or else
+	// null.
 	whenAbsent             []byte
 	isOptional, hasDefault bool
 }
 
-// branchNamed prefers a full name to a name without its namespace. It returns -1 unless exactly one
-// branch has the name.
+// branchNamed returns the index of the union's branch with that name. It prefers a full name to a
+// name without its namespace. It returns -1 unless exactly one branch has the name.
 func (n *node) branchNamed(name string) int {
 	found, count := -1, 0
 	for i, branch := range n.branches {

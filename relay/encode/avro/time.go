@@ -47,10 +47,12 @@ func (n *node) isTimeOfDay() bool { return strings.HasPrefix(n.logicalType, "tim
 
 func (n *node) isTimestampIn1970(units int64) bool {
 	const year = 365 * 24 * time.Hour
-	return strings.Contains(n.logicalType, "timestamp-") && n.isTime() && units >= 0 && units < int64(year/timeTypes[n.logicalType].unit)
+	isTimestamp := strings.Contains(n.logicalType, "timestamp-") && n.isTime()
+	return isTimestamp && units >= 0 && units < int64(year/timeTypes[n.logicalType].unit)
 }
 
-// appendTime cuts the time to the type's unit, towards the past.
+// appendTime parses a date or time and appends it as a count of the type's unit, rounded down.
+// isCut reports that precision was lost.
 func appendTime(out []byte, n *node, text string) (_ []byte, isCut bool, _ *misfit) {
 	as := timeTypes[n.logicalType]
 	t, isTime := as.parse(text)

@@ -6,9 +6,10 @@ import (
 	"strings"
 )
 
-// encodeUnion takes a plain value, or one that is tagged as in Avro's JSON encoding: {"branch":
-// value}. Branches that take the value exactly rule out the others. Of the remaining ones, a scalar
-// takes the closest. An object must fit in only one way, because its branch has a meaning.
+// encodeUnion chooses a branch of a union and encodes the value with it. The value is plain, or
+// tagged as in Avro's JSON encoding: {"branch": value}. Branches that fit without rounding are
+// preferred. Among those, a scalar gets the closest type (see distance). An object that fits
+// several is an error, because the branch tells consumers what the object is.
 func (e *encoder) encodeUnion(n *node, at int) *misfit {
 	choice := unionChoice{start: len(e.out), end: len(e.out)}
 	kind, wasInexact, ignoredMembers := e.Kind(at), e.isInexact, e.ignoresMembers
@@ -19,7 +20,8 @@ func (e *encoder) encodeUnion(n *node, at int) *misfit {
 			e.tryBranch(&choice, n, i, at)
 		}
 	}
-	if kind == '{' && e.Next(at) > at+1 && e.Next(at+2) == e.Next(at) {
+	hasOneMember := kind == '{' && e.Next(at) > at+1 && e.Next(at+2) == e.Next(at)
+	if hasOneMember {
 		e.tryTagged(&choice, n, at)
 	}
 	e.isInexact, e.ignoresMembers = wasInexact || choice.isInexact, ignoredMembers
@@ -35,25 +37,26 @@ func (e *encoder) encodeUnion(n *node, at int) *misfit {
 	}
 }
 
-// unionChoice has the best encoding so far between start and end of the output.
+// unionChoice tracks the best branch found so far. Its encoding is in encoder.out[start:end].
 type unionChoice struct {
 	start, end int
 	distance   int
 	isInexact  bool
 	// fitting names the branches that are as exact as the best one.
 	fitting []string
-	// failure is that of the branch that got furthest.
+	// failure is the error of the branch that got deepest into the value.
 	failure *misfit
 }
 
-// tryTagged takes an object with one member.
+// tryTagged tries to encode an object with one member as a tagged value: {"branch": value}.
 func (e *encoder) tryTagged(c *unionChoice, union *node, at int) {
 	tag, value := at+1, at+2
 	switch i := union.branchNamed(string(e.scalar(tag))); {
 	case i < 0:
 	case e.Kind(value) == '"' && union.branches[i].mayBeCodePoints(e.scalar(value)):
-		c.fitting = nil // A map that fits too is no better guess.
-		c.failure = refuse("is a tagged string, which Avro's own JSON encoding reads as another decimal: write a number, or leave out the tag")
+		c.fitting = nil // The value is ambiguous even if a map branch fits it.
+		c.failure = refuse("is a tagged string, which Avro's own JSON encoding reads as another decimal: " +
+			"write a number, or leave out the tag")
 	default:
 		c.failure = nil // The tag says which branch is meant.
 		e.tryBranch(c, union, i, value)
@@ -64,9 +67,12 @@ func (e *encoder) tryBranch(c *unionChoice, union *node, i, at int) {
 	branch := union.branches[i]
 	e.out, e.isInexact = appendLong(e.out, int64(i)), false
 	failure := e.encode(branch, at)
-	// A time beside string is always the time. Otherwise the clock's last digits would choose the
-	// branch.
-	isInexact := e.isInexact && (!branch.isTime() || !slices.ContainsFunc(union.branches, (*node).isPlainString))
+	// In a union that also has string, a truncated time counts as exact. Otherwise the last digits of
+	// a timestamp would decide whether it is sent as a time or as a string.
+	isInexact := e.isInexact
+	if isInexact && branch.isTime() && slices.ContainsFunc(union.branches, (*node).isPlainString) {
+		isInexact = false
+	}
 	switch {
 	case failure != nil:
 		if c.failure == nil || len(failure.path) > len(c.failure.path) {
@@ -87,8 +93,11 @@ func (e *encoder) tryBranch(c *unionChoice, union *node, i, at int) {
 
 func (n *node) isPlainString() bool { return n.kind == "string" && n.logicalType != "uuid" }
 
-// distance is lowest for the type that a JSON value most likely had in the application. The
-// schema's order decides between equals. The value must just have been encoded as n.
+func (n *node) isBinary() bool { return n.kind == "bytes" || (n.kind == "fixed" && !n.isUUID()) }
+
+// distance ranks a branch of a union for a value. It is lowest for the type that a JSON value most
+// likely had in the application. The schema's order decides between equals. The value must just
+// have been encoded as n.
 func (e *encoder) distance(n *node, at int) int {
 	const exact, cutFinely, cutCoarsely, near, far, farthest = 0, 1, 2, 3, 4, 5
 	isInteger := n.kind == "int" || n.kind == "long"
@@ -101,13 +110,18 @@ func (e *encoder) distance(n *node, at int) int {
 		return near
 	case n.kind == "float":
 		return far
-	case kind == '0' && isInteger && (n.isTime() || bytes.ContainsAny(e.scalar(at), ".eE")):
-		return farthest
+	case kind == '0' && isInteger:
+		if n.isTime() || bytes.ContainsAny(e.scalar(at), ".eE") {
+			return farthest
+		}
+		return exact
 	case n.isPlainString():
 		return near
 	case kind == '"' && n.isDecimal():
 		return far
-	case kind == '"' && (isInteger && !n.isTime() || n.kind == "bytes" || n.kind == "fixed" && !n.isUUID()):
+	case kind == '"' && isInteger && !n.isTime():
+		return farthest
+	case kind == '"' && n.isBinary():
 		return farthest
 	default:
 		return exact

@@ -29,14 +29,14 @@ type Document struct {
 	isLarge bool
 }
 
-// value begins at the offset start. The end of a scalar is an offset too, and that of an object or
-// array is the next value's number.
+// value locates one JSON value. start is its byte offset in the text. For a scalar, end is the
+// offset after it. For an object or array, end is the index of the first value after its content.
 type value struct{ start, end int32 }
 
 var payloadLimits = limit.JSON{MiB: 32, Depth: limit.Depth}
 
-// maxSmallValues separates the documents whose memory is reused from those of which only one is
-// open at a time.
+// maxSmallValues is the number of values above which a document counts as large. Small documents
+// are pooled, and only one large document is open at a time.
 const maxSmallValues = 1 << 17
 
 var (
@@ -47,8 +47,8 @@ var (
 	errRepeatedName = errors.New("an object has two members of the same name")
 )
 
-// Parse checks the limits first. Its error quotes nothing of the text. The caller must Release the
-// document before it parses another.
+// Parse validates and indexes a JSON text. It checks the limits first. Its error quotes nothing of
+// the text. The caller must Release the document before it parses another.
 func Parse(text []byte) (*Document, error) {
 	count, err := payloadLimits.Check(text)
 	if err != nil {
@@ -119,7 +119,8 @@ func (d *Document) hashName(seed maphash.Seed, at int) uint64 {
 
 var seeds = [...]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
 
-// HasRepeats says whether two of the Items have the same hash. A second seed rules out chance.
+// HasRepeats reports whether an array has duplicate items, or an object duplicate names. It
+// compares hashes, and checks again with a second seed to rule out a collision.
 func (d *Document) HasRepeats(at int, hash func(seed maphash.Seed, at int) uint64) bool {
 	for _, seed := range seeds {
 		d.hashes = slices.Grow(d.hashes[:0], d.Count(at))
@@ -171,7 +172,7 @@ func (d *Document) Scalar(at int) []byte {
 	}
 }
 
-// Steps is the work of reading a scalar, in the unit of visiting one value.
+// Steps estimates the cost of reading a scalar. One step is the cost of visiting one value.
 func (d *Document) Steps(at int) int {
 	const bytesPerStep, extremeExponent, extremeSteps = 32, 300, 100 // Converting 5e-324 takes 20 microseconds.
 	raw := d.text[d.values[at].start:d.values[at].end]
@@ -195,7 +196,7 @@ func (d *Document) Items(at int) iter.Seq[int] {
 	}
 }
 
-// Count counts the Items.
+// Count returns the number of items in an array, or of members in an object.
 func (d *Document) Count(at int) (count int) {
 	for range d.Items(at) {
 		count++

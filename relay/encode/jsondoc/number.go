@@ -11,11 +11,12 @@ type Number struct {
 	IsNegative bool
 	Digits     string
 	Exponent   int
-	// WrittenScale counts the decimal places with trailing zeros.
+	// WrittenScale is the number of decimal places as written, including trailing zeros.
 	WrittenScale int
 }
 
-// ParseNumber takes a valid JSON number within the limits.
+// ParseNumber parses a JSON number without rounding. The caller must have checked its syntax and
+// the limits of package limit.
 func ParseNumber(text []byte) (n Number) {
 	mantissa, isNegative := strings.CutPrefix(string(text), "-")
 	exponent := 0

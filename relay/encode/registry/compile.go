@@ -24,7 +24,8 @@ type compilation struct {
 	err    error
 }
 
-// compile compiles a schema only once. It keeps no failure to read the references.
+// compile compiles a schema and caches the result by id. A failure to fetch its references is not
+// cached, so the next call tries again.
 func (r *Registry) compile(ctx context.Context, id int, source sr.Schema) (*Schema, error) {
 	c := r.compilationOf(id, source)
 	c.mu.Lock()
@@ -44,8 +45,8 @@ func (r *Registry) compile(ctx context.Context, id int, source sr.Schema) (*Sche
 	return c.schema, c.err
 }
 
-// compilationOf compares the source too, because a registry that has lost its data gives out its
-// ids again.
+// compilationOf returns the cache entry for a schema id, and creates it if needed. It compares the
+// source too, because a registry that has lost its data gives out its ids again.
 func (r *Registry) compilationOf(id int, source sr.Schema) *compilation {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -62,7 +63,8 @@ type reference struct {
 	text string
 }
 
-// fetchReferences appends each schema once, after its own references.
+// fetchReferences fetches the wanted schemas recursively. It appends each to all once, after the
+// schemas that it refers to.
 func (r *Registry) fetchReferences(ctx context.Context, wanted []sr.SchemaReference, all *[]reference, depth int) error {
 	for _, to := range wanted {
 		if slices.ContainsFunc(*all, func(known reference) bool { return known.SchemaReference == to }) {

@@ -33,8 +33,9 @@ type unusableError struct{ error }
 
 func (e unusableError) Unwrap() error { return e.error }
 
-// probe asks for what needs no permission on a subject. A registry without that call proves itself
-// by not finding a subject.
+// probe checks that the registry answers, with a request that needs no permission on a subject. If
+// the registry lacks that endpoint, probe asks for a made-up subject, and accepts the registry's
+// "not found" as success.
 func (r *Registry) probe(ctx context.Context) *problem.Problem {
 	var types []string
 	err := r.client.Do(ctx, http.MethodGet, "/schemas/types", nil, &types)
@@ -47,7 +48,7 @@ func (r *Registry) probe(ctx context.Context) *problem.Problem {
 	return explainRequest(err)
 }
 
-// statusOf is 0 without an error response.
+// statusOf returns the HTTP status of an error response, or 0 for any other error.
 func statusOf(err error) int {
 	if response, ok := errors.AsType[*sr.ResponseError](err); ok {
 		return response.StatusCode
@@ -107,7 +108,8 @@ func (r *Registry) fetch(ctx context.Context, key Key) (*Schema, error) {
 	}
 	schema := *compiled
 	schema.version = found.Version
-	schema.AllowsEarlier = version == latest && found.Version > 1 && !found.Rules.has(migrationRules) && r.config.AvroInput != settings.AvroFromBinary
+	hasEarlier := version == latest && found.Version > 1
+	schema.AllowsEarlier = hasEarlier && !found.Rules.has(migrationRules) && r.config.AvroInput != settings.AvroFromBinary
 	return &schema, nil
 }
 
@@ -115,8 +117,9 @@ func (r *Registry) versionOf(key Key) int {
 	return cmp.Or(key.Version, r.config.Versions[key.Subject], latest)
 }
 
-// fetchByID compiles only what Schema.Frames needs. The application has applied the rules, and
-// after an encoding rule the payload is no longer Avro.
+// fetchByID fetches the schema of a payload that the application has framed. It compiles the schema
+// only if Schema.Frames needs it to check binary Avro. That check is skipped if the schema has an
+// encoding rule, such as encryption, because the payload is then no longer Avro.
 func (r *Registry) fetchByID(ctx context.Context, id int) (*Schema, error) {
 	found, err := r.fetchAnswer(ctx, fmt.Sprintf("/schemas/ids/%d", id))
 	switch {
@@ -152,13 +155,15 @@ func (r *Registry) fetchAnswer(ctx context.Context, path string) (found answer, 
 	return found, err
 }
 
-// isNotFound needs the registry's own error code, because a proxy may answer 404 during an outage.
+// isNotFound reports whether the registry says that a subject, version or schema does not exist. It
+// needs the registry's own error code, because a proxy may answer 404 during an outage.
 func isNotFound(err error) bool {
 	response, ok := errors.AsType[*sr.ResponseError](err)
-	return ok && slices.Contains([]int{sr.ErrSubjectNotFound.Code, sr.ErrVersionNotFound.Code, sr.ErrSchemaNotFound.Code}, response.ErrorCode)
+	notFoundCodes := []int{sr.ErrSubjectNotFound.Code, sr.ErrVersionNotFound.Code, sr.ErrSchemaNotFound.Code}
+	return ok && slices.Contains(notFoundCodes, response.ErrorCode)
 }
 
-// explain returns nil for nil.
+// explain turns the error of a fetch into a problem that names the schema. It returns nil for nil.
 func (r *Registry) explain(key Key, err error) *problem.Problem {
 	if err == nil {
 		return nil
@@ -167,10 +172,11 @@ func (r *Registry) explain(key Key, err error) *problem.Problem {
 	if version := r.versionOf(key); version != latest {
 		name = fmt.Sprintf("version %d of %s", version, name)
 	} else if key.Subject == "" {
-		name = "the schema of a framed payload" // Its id is a part of the payload.
+		name = "the schema of a framed payload" // The id is payload data, which errors must not quote.
 	}
 	if isNotFound(err) {
-		return problem.WithCode(problem.SubjectMissing, fmt.Errorf("the schema registry does not have %s, or hides it from this login", name))
+		return problem.WithCode(problem.SubjectMissing,
+			fmt.Errorf("the schema registry does not have %s, or hides it from this login", name))
 	}
 	if unusable, ok := errors.AsType[unusableError](err); ok {
 		return problem.WithCode(problem.SchemaUnusable, fmt.Errorf("the schema of %s cannot be used: %.300w", name, unusable))
@@ -185,7 +191,8 @@ func explainRequest(err error) *problem.Problem {
 	}
 	switch status := statusOf(err); {
 	case status == 0:
-		return problem.WithCode(problem.NotARegistry, errors.New("the response is incomplete, or not that of a schema registry: check the path of schemaRegistry.url"))
+		return problem.WithCode(problem.NotARegistry,
+			errors.New("the response is incomplete, or not that of a schema registry: check the path of schemaRegistry.url"))
 	case status == http.StatusForbidden:
 		return problem.WithCode(problem.AuthenticationFailed, errForbidden)
 	case status == http.StatusUnauthorized:
@@ -193,6 +200,7 @@ func explainRequest(err error) *problem.Problem {
 	case status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || status >= http.StatusInternalServerError:
 		return problem.WithCode(problem.Unreachable, fmt.Errorf("the schema registry answers %d", status))
 	default:
-		return problem.WithCode(problem.NotARegistry, fmt.Errorf("the server answers %d: check scheme and path of schemaRegistry.url", status))
+		return problem.WithCode(problem.NotARegistry,
+			fmt.Errorf("the server answers %d: check scheme and path of schemaRegistry.url", status))
 	}
 }

@@ -44,13 +44,13 @@ func (r *Registry) Check(ctx context.Context) error {
 	r.reportHealth()
 	p := r.problemOfFleet()
 	r.hasWorked = r.hasWorked || p == nil
-	if p == nil || r.hasWorked && r.hasSchema() {
+	if p == nil || (r.hasWorked && r.hasSchema()) {
 		return nil
 	}
 	return p
 }
 
-// CheckCredentials returns the problem for which changed credential files are not used, or nil.
+// CheckCredentials returns the reason why changed credential files were rejected, or nil.
 func (r *Registry) CheckCredentials(ctx context.Context) error {
 	return secret.CheckHTTPCredentials(r.web, func() { _ = r.probe(ctx) }) // Check reports an outage.
 }
@@ -77,16 +77,24 @@ func (r *Registry) Refresh(ctx context.Context) {
 func (r *Registry) isDue(key Key) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.outage != nil {
+		return false
+	}
 	e := r.entries[key]
-	return r.outage == nil && (e == nil || e.problem != nil || key.Subject != "" && !key.ListsVersions && time.Since(e.readAt) >= refreshAfter)
+	if e == nil || e.problem != nil {
+		return true
+	}
+	isSchemaOfSubject := key.Subject != "" && !key.ListsVersions
+	return isSchemaOfSubject && time.Since(e.readAt) >= refreshAfter
 }
 
-// isRequired is true for the keys that Check reads.
+// isRequired reports whether the key is that of a subject which the settings name. Check reads
+// those.
 func (r *Registry) isRequired(key Key) bool {
 	return key == r.keyOf(key.Subject) && slices.Contains(r.required, key.Subject)
 }
 
-// The following methods need mu.
+// Callers of the following methods must hold mu.
 
 func (r *Registry) hasSchema() bool {
 	for _, e := range r.entries {
@@ -97,8 +105,9 @@ func (r *Registry) hasSchema() bool {
 	return false
 }
 
-// forgetFailures keeps what was found before, so that the next event of a quiet subject that has
-// become hidden uses no attempt.
+// forgetFailures removes the failed entries that no event has needed for unusedFor. It keeps those
+// that once had a schema: if such a subject is now hidden from the login, its next event must wait
+// without using an attempt.
 func (r *Registry) forgetFailures(unusedFor time.Duration) {
 	maps.DeleteFunc(r.entries, func(key Key, e *entry) bool {
 		return e.isUnusedFailure(unusedFor) && !e.wasFound && !r.isRequired(key)
@@ -135,8 +144,8 @@ func (r *Registry) reportHealth() {
 	r.report(nil)
 }
 
-// reportWaitingEvents is reportHealth without a look at all entries, since each refused batch calls
-// it.
+// reportWaitingEvents reports that events wait for a schema, unless the whole fleet has a problem.
+// Unlike reportHealth it does not scan all entries, because each refused batch calls it.
 func (r *Registry) reportWaitingEvents(cause *problem.Problem) {
 	if p := r.problemOfFleet(); p != nil {
 		r.report(p)
@@ -151,7 +160,10 @@ func subjectUnavailable(cause *problem.Problem) *problem.Problem {
 
 func (r *Registry) report(p *problem.Problem) {
 	last := r.reported
-	isSame := p == last || p != nil && last != nil && p.Same(*last)
+	isSame := p == last
+	if !isSame && p != nil && last != nil {
+		isSame = p.Same(*last)
+	}
 	if !isSame || !r.isReported {
 		r.reported, r.isReported = p, true
 		r.config.Changed(p)

@@ -15,10 +15,12 @@ import (
 	"github.com/relayfleet/relayfleet/relay/limit"
 )
 
-// baseURL names the documents for the library. Nothing is ever loaded from it.
+// baseURL is a placeholder, because the JSON Schema library identifies documents by URL. Nothing is
+// ever loaded from it.
 const baseURL = "https://registry.invalid/schemas/"
 
-// jsonSchemaLimits has fewer levels than Avro's, because the library's time grows with their cube.
+// jsonSchemaLimits bound the size and nesting of a JSON Schema. The depth is lower than for Avro,
+// because the library's compile time is cubic in it.
 var jsonSchemaLimits = limit.JSON{MiB: 8, Depth: 500}
 
 // jsonSchema is compiled by the library, and applied by json_schema_validation.go. It is safe for
@@ -32,11 +34,12 @@ type jsonSchema struct {
 	// resources are the locations of the subschemas that have an $id.
 	resources map[string]bool
 	anchors   map[anchor]*jsonschema.Schema
-	// sets has the *keywordSets of each *jsonschema.Schema that has needed them.
+	// sets caches the *keywordSets of each *jsonschema.Schema. They are built on first use.
 	sets sync.Map
 }
 
-// anchor is a $dynamicAnchor of a resource, or without a name its $recursiveAnchor.
+// anchor identifies a $dynamicAnchor in a schema resource. An empty name means its
+// $recursiveAnchor.
 type anchor struct{ resource, name string }
 
 func compileJSONSchema(text string, references []reference) (func(dst, payload []byte, _ string) ([]byte, error), error) {
@@ -60,8 +63,9 @@ func (s *jsonSchema) compile(text string) error {
 	compiler := jsonschema.NewCompiler()
 	compiler.DefaultDraft(jsonschema.Draft7) // As in Confluent's registry.
 	compiler.UseRegexpEngine(compilePattern)
-	compiler.UseLoader(s) // The library's own would read files.
-	// The library shows the targets of dynamic references only to a vocabulary.
+	compiler.UseLoader(s) // The library's default loader would read files.
+	// A custom vocabulary collects the subschemas that have an $id or an anchor. The library offers no
+	// other access to the targets of dynamic references.
 	var named []*jsonschema.Schema
 	compiler.AssertVocabs()
 	compiler.RegisterVocabulary(&jsonschema.Vocabulary{
@@ -130,7 +134,8 @@ func (s *jsonSchema) prepare(value any) {
 		}
 		target, _ := v["$ref"].(string)
 		name, fragment, _ := strings.Cut(target, "#")
-		if at := slices.IndexFunc(s.references, func(r reference) bool { return name != "" && strings.TrimSuffix(r.Name, "#") == name }); at >= 0 {
+		isTarget := func(r reference) bool { return name != "" && strings.TrimSuffix(r.Name, "#") == name }
+		if at := slices.IndexFunc(s.references, isTarget); at >= 0 {
 			v["$ref"] = baseURL + strconv.Itoa(at) + "#" + fragment
 		}
 		for _, member := range v {
@@ -139,8 +144,8 @@ func (s *jsonSchema) prepare(value any) {
 	}
 }
 
-// Load implements jsonschema.URLLoader. It takes the reference that prepare has numbered, or one in
-// whose name the URL ends.
+// Load implements jsonschema.URLLoader. It returns the referenced schema whose URL prepare has
+// assigned, or whose name is the end of the URL.
 func (s *jsonSchema) Load(url string) (any, error) {
 	for at, r := range s.references {
 		if url == baseURL+strconv.Itoa(at) || url == r.Name || strings.HasSuffix(url, path.Clean("/"+r.Name)) {
@@ -150,8 +155,8 @@ func (s *jsonSchema) Load(url string) (any, error) {
 	return nil, errors.New("the subject has no such reference")
 }
 
-// compilePattern prefers Go's engine, whose time is linear. It lacks the lookahead of JSON Schema's
-// dialect.
+// compilePattern compiles a regular expression, with Go's linear-time engine if possible. Patterns
+// that Go lacks, such as a lookahead, fall back to a backtracking engine.
 func compilePattern(pattern string) (jsonschema.Regexp, error) {
 	if linear, err := regexp.Compile(pattern); err == nil {
 		return linear, nil
@@ -166,7 +171,7 @@ func compilePattern(pattern string) (jsonschema.Regexp, error) {
 
 type backtracking struct{ *regexp2.Regexp }
 
-// MatchString is false after the timeout.
+// MatchString reports whether the text matches. A timeout counts as no match.
 func (b backtracking) MatchString(text string) bool {
 	matches, err := b.Regexp.MatchString(text)
 	return matches && err == nil

@@ -16,13 +16,13 @@ type violation struct {
 	member string
 }
 
-// falseSchema stands for the keyword of a schema that allows nothing.
+// falseSchema is reported as the violated keyword for the schema false, which allows no value.
 const falseSchema = "false"
 
 func (f violation) isFound() bool { return f.keyword != "" }
 
-// deeper prefers f among equals. Of the branches that fail, the one that gets furthest is most
-// likely the one that was meant.
+// deeper returns the violation that lies deeper in the payload, or f if they tie. Of the branches
+// that fail, the one that gets furthest is most likely the one that was meant.
 func (f violation) deeper(other violation) violation {
 	if !f.isFound() || other.depth > f.depth {
 		return other
@@ -30,7 +30,8 @@ func (f violation) deeper(other violation) violation {
 	return f
 }
 
-// describe names field and keyword, and no value.
+// describe turns a violation into an error that names the field and the keyword, but never the
+// value.
 func (v *validation) describe(f violation) error {
 	location, problem := v.pathTo(f.at), fmt.Sprintf("violates the keyword %q", f.keyword)
 	switch f.keyword {
@@ -47,7 +48,8 @@ func (v *validation) describe(f violation) error {
 	return fmt.Errorf("field %.200q %s", strings.Join(location, "."), problem)
 }
 
-// pathTo has * for the keys of objects that serve as maps.
+// pathTo returns the names and indexes that lead from the root to a value. A name that the schema
+// does not declare is payload data, and is shown as *.
 func (v *validation) pathTo(target int) (steps []string) {
 	for at := 0; at != target; {
 		index, isObject := 0, v.Kind(at) == '{'

@@ -29,7 +29,7 @@ var (
 // checkIdentity returns the keyword that the value violates, if that is type, const or enum.
 func (v *validation) checkIdentity(s *jsonschema.Schema, at int) string {
 	switch {
-	case s.Types != nil && *s.Types&typeOfKind[v.Kind(at)] == 0 && (*s.Types&integerType == 0 || !v.isInteger(at)):
+	case s.Types != nil && !v.hasType(*s.Types, at):
 		return "type"
 	case s.Const != nil && !v.isAmong(v.schema.setsOf(s).constant, at):
 		return "const"
@@ -38,6 +38,13 @@ func (v *validation) checkIdentity(s *jsonschema.Schema, at int) string {
 	default:
 		return ""
 	}
+}
+
+func (v *validation) hasType(allowed jsonschema.Types, at int) bool {
+	if allowed&typeOfKind[v.Kind(at)] != 0 {
+		return true
+	}
+	return allowed&integerType != 0 && v.isInteger(at)
 }
 
 func (v *validation) isInteger(at int) bool {
@@ -73,7 +80,9 @@ func isBelow(count int, least *int) bool { return least != nil && count < *least
 func isAbove(count int, most *int) bool { return most != nil && count > *most }
 
 func (v *validation) checkNumber(s *jsonschema.Schema, at int) string {
-	if s.Minimum == nil && s.Maximum == nil && s.ExclusiveMinimum == nil && s.ExclusiveMaximum == nil && s.MultipleOf == nil {
+	hasLowerBound := s.Minimum != nil || s.ExclusiveMinimum != nil
+	hasUpperBound := s.Maximum != nil || s.ExclusiveMaximum != nil
+	if !hasLowerBound && !hasUpperBound && s.MultipleOf == nil {
 		return ""
 	}
 	const stepsOfArithmetic = 10
@@ -111,7 +120,8 @@ func (v *validation) checkString(s *jsonschema.Schema, at int) string {
 	}
 }
 
-// countCharacters takes valid UTF-8. Unlike utf8.RuneCount, it never copies the text.
+// countCharacters counts the code points in valid UTF-8. Unlike utf8.RuneCount, it never copies the
+// text.
 func countCharacters(text []byte) (count int) {
 	for _, b := range text {
 		if utf8.RuneStart(b) {
@@ -121,14 +131,15 @@ func countCharacters(text []byte) (count int) {
 	return count
 }
 
-// The engine that backtracks takes exponential time at worst, and some tens of bytes for each byte
-// of a string.
+// These limits apply to the backtracking regexp engine. It takes exponential time at worst, and
+// some tens of bytes of memory for each byte of input.
 const (
 	maxBacktracking      = time.Second
 	maxBacktrackingBytes = 1 << 20
 )
 
-var errBacktracking = limit.Error("patterns that need backtracking, as for a lookahead, take more than a second, or meet a string above 1 MiB")
+var errBacktracking = limit.Error("patterns that need backtracking, as for a lookahead, " +
+	"take more than a second, or meet a string above 1 MiB")
 
 func (v *validation) matches(pattern jsonschema.Regexp, text []byte) bool {
 	if !v.spend(1 + len(text)/2) {
@@ -148,7 +159,8 @@ func (v *validation) matches(pattern jsonschema.Regexp, text []byte) bool {
 
 func (v *validation) checkArray(s *jsonschema.Schema, at int, seen evaluated) violation {
 	count := v.count(at)
-	// The keywords of draft 2020-12 and of the earlier ones exclude each other.
+	// Draft 2020-12 uses prefixItems and items, and earlier drafts use items and additionalItems. A
+	// schema has only one of these pairs.
 	first, rest := s.PrefixItems, s.Items2020
 	switch items := s.Items.(type) {
 	case *jsonschema.Schema:
@@ -186,7 +198,8 @@ func (v *validation) checkArray(s *jsonschema.Schema, at int, seen evaluated) vi
 
 var trueSchema = &jsonschema.Schema{Bool: new(true)}
 
-// schemaOf takes additionalItems or additionalProperties. It is nil if that is absent or false.
+// schemaOf returns the value of a keyword such as additionalProperties as a schema, or nil if it is
+// absent or false.
 func schemaOf(additional any) *jsonschema.Schema {
 	if additional == true {
 		return trueSchema

@@ -17,7 +17,8 @@ type keywordSets struct {
 	constant, enum valueSet
 }
 
-// valueSet knows its values by hashes of 64 bits, with a seed that no payload can know.
+// valueSet is a set of JSON values, stored as 64-bit hashes. The seed is random, so a payload
+// cannot be crafted to collide.
 type valueSet struct {
 	hashes        map[uint64]bool
 	hasContainers bool
@@ -57,11 +58,14 @@ func newValueSet(values []any) valueSet {
 }
 
 func (v *validation) isAmong(set valueSet, at int) bool {
-	return (set.hasContainers || !v.IsContainer(at)) && set.hashes[v.hash(valueSeed, at)]
+	if !set.hasContainers && v.IsContainer(at) {
+		return false
+	}
+	return set.hashes[v.hash(valueSeed, at)]
 }
 
-// hash is the same for values that JSON Schema calls equal: 1 is 1.0, and the order of members does
-// not count.
+// hash returns the hash of a payload's value. It is the same for values that JSON Schema calls
+// equal: 1 is 1.0, and the order of members does not count.
 func (v *validation) hash(seed maphash.Seed, at int) (sum uint64) {
 	const stepsOfHash = 2
 	if !v.spend(stepsOfHash) {
@@ -81,7 +85,8 @@ func (v *validation) hash(seed maphash.Seed, at int) (sum uint64) {
 	return combine(seed, uint64(kind), sum)
 }
 
-// hashOfSchemaValue is validation.hash for a value that the library has read.
+// hashOfSchemaValue hashes a const or enum value of the schema, in the same way as validation.hash
+// does for a payload.
 func hashOfSchemaValue(value any) (sum uint64) {
 	switch value := value.(type) {
 	case map[string]any:

@@ -25,10 +25,10 @@ type validation struct {
 	depth, stepsLeft int
 	// ignoresMembers lets unknown and missing members pass, except in a subschema that is only tried.
 	ignoresMembers bool
-	// backtracked is the time that patterns have taken in the engine that is not linear.
+	// backtracked is the time spent so far in the backtracking regexp engine.
 	backtracked time.Duration
-	// exceeded overrides the result, in which a keyword such as not may have turned a stop into a
-	// success.
+	// exceeded is the error of a limit that has stopped the validation. It overrides the result,
+	// because a keyword such as "not" can turn the aborted check into a success.
 	exceeded error
 }
 
@@ -37,8 +37,8 @@ type scope struct {
 	at     int
 }
 
-// evaluated has an entry for each member or item of a value, if an unevaluatedProperties or
-// unevaluatedItems needs them.
+// evaluated marks the members or items of a value that some keyword has checked. It is nil unless
+// unevaluatedProperties or unevaluatedItems needs it.
 type evaluated []bool
 
 func (e evaluated) mark(nth int) {
@@ -48,13 +48,15 @@ func (e evaluated) mark(nth int) {
 }
 
 const (
-	// maxSteps take about two seconds, and allow 15 for each value of the largest payload.
+	// maxSteps limits the work of one validation to about two seconds. That allows 15 steps for each
+	// value of the largest payload.
 	maxSteps = 30_000_000
-	// maxScopes bounds the stack.
+	// maxScopes limits how deeply subschemas are applied within each other, to bound the stack.
 	maxScopes = 50 * limit.Depth
 )
 
-var errTooManySteps = limit.Error("its validation takes too many steps, as when no const or enum tells the branches of a recursive oneOf or anyOf apart")
+var errTooManySteps = limit.Error("its validation takes too many steps, " +
+	"as when no const or enum tells the branches of a recursive oneOf or anyOf apart")
 
 func (s *jsonSchema) validate(payload []byte) error {
 	document, err := jsondoc.Parse(payload)
@@ -75,8 +77,9 @@ func (s *jsonSchema) validate(payload []byte) error {
 	}
 }
 
-// preferWrongValue validates the document again, because a wrong value may follow the unknown or
-// missing member at which the first pass has stopped.
+// preferWrongValue chooses the error to report: a wrong value if there is one, or else first. It
+// validates the document again, because the first pass may have stopped at an unknown or missing
+// member before it reached the wrong value.
 func (v *validation) preferWrongValue(first violation) error {
 	v.ignoresMembers = true
 	switch wrong := v.apply(v.schema.compiled, 0, nil); {
@@ -89,10 +92,11 @@ func (v *validation) preferWrongValue(first violation) error {
 	}
 }
 
-// spend is false once the validation must stop.
+// spend deducts steps from the budget, and reports whether the validation may continue.
 func (v *validation) spend(steps int) bool {
 	v.stepsLeft -= steps
-	if v.exceeded == nil && (v.stepsLeft < 0 || len(v.scopes) > maxScopes) {
+	isOverLimit := v.stepsLeft < 0 || len(v.scopes) > maxScopes
+	if isOverLimit && v.exceeded == nil {
 		v.exceeded = errTooManySteps
 	}
 	return v.exceeded == nil
@@ -102,10 +106,12 @@ func (v *validation) violates(keyword string, at int) violation {
 	return violation{keyword: keyword, at: at, depth: v.depth}
 }
 
-// apply marks in outer what the schema has evaluated, if the value is valid.
+// apply validates a value against a schema, and returns the first violation. If there is none, it
+// marks in outer the members or items that the schema has evaluated.
 func (v *validation) apply(s *jsonschema.Schema, at int, outer evaluated) violation {
+	allowsNothing := s.Bool != nil && !*s.Bool
 	switch {
-	case !v.spend(1) || s.Bool != nil && !*s.Bool:
+	case !v.spend(1) || allowsNothing:
 		return v.violates(falseSchema, at)
 	case s.Bool != nil:
 		return violation{}
@@ -162,7 +168,8 @@ func (v *validation) applyKeywords(s *jsonschema.Schema, at int, seen evaluated)
 	return v.applyUnevaluated(s, at, seen)
 }
 
-// follow fails at a cycle of references that does not descend into the value.
+// follow applies the target of a reference. It fails at a cycle of references that does not descend
+// into the value.
 func (v *validation) follow(target *jsonschema.Schema, at int, seen evaluated) violation {
 	for i := len(v.scopes) - 1; i >= 0 && v.scopes[i].at == at; i-- {
 		if v.scopes[i].schema == target || !v.spend(1) {
@@ -237,7 +244,8 @@ func (v *validation) applyLogic(s *jsonschema.Schema, at int, seen evaluated) vi
 	return v.apply(consequence, at, seen)
 }
 
-// applyBranches stops when enough branches are valid.
+// applyBranches counts the branches that accept the value, and stops once it has found enough. It
+// also returns the deepest violation of the others.
 func (v *validation) applyBranches(branches []*jsonschema.Schema, at int, seen evaluated, enough int) (valid int, deepest violation) {
 	for i := 0; i < len(branches) && valid < enough; i++ {
 		if f := v.try(branches[i], at, seen); f.isFound() {
@@ -281,11 +289,15 @@ func (v *validation) applyUnevaluated(s *jsonschema.Schema, at int, seen evaluat
 	return violation{}
 }
 
-// ignoresUnevaluated is false for a name that the schema declares anywhere, because a wrong value
-// may be the reason why no branch has evaluated that member.
+// ignoresUnevaluated reports whether to let an unknown member pass despite unevaluatedProperties:
+// false. A name that the schema declares anywhere never passes, because a wrong value may be the
+// reason why no branch has evaluated it.
 func (v *validation) ignoresUnevaluated(rest *jsonschema.Schema, at, item int) bool {
 	forbidsRest := rest.Bool != nil && !*rest.Bool
-	return v.ignoresMembers && forbidsRest && v.Kind(at) == '{' && !v.schema.declared[string(v.scalar(item-1))]
+	if !v.ignoresMembers || !forbidsRest {
+		return false
+	}
+	return v.Kind(at) == '{' && !v.schema.declared[string(v.scalar(item-1))]
 }
 
 func (v *validation) count(at int) int {

@@ -16,9 +16,9 @@ const (
 	MaxBareTopics = 1000
 )
 
-// bareTopics are the topics whose keys are sent as they are stored. A subject for their keys
-// suggests that consumers expect framed ones. No event waits for these answers, and no failure to
-// get one is a problem of the registry.
+// bareTopics tracks the topics whose keys are sent unencoded, and whether each has a key subject.
+// Such a subject suggests that consumers expect framed keys. The lookups are only advisory: no
+// event waits for them, and their failures are not reported.
 type bareTopics struct {
 	mu      sync.Mutex
 	byTopic map[string]keySubject
@@ -29,7 +29,7 @@ type keySubject struct {
 	askedAt time.Time
 }
 
-// NoteBareKeys makes FindKeySubjects look at a topic.
+// NoteBareKeys records that a topic's keys are sent unencoded, so that FindKeySubjects checks it.
 func (r *Registry) NoteBareKeys(topic string) {
 	r.bare.mu.Lock()
 	defer r.bare.mu.Unlock()
@@ -41,8 +41,8 @@ func (r *Registry) NoteBareKeys(topic string) {
 	}
 }
 
-// FindKeySubjects asks about some noted topics that are new or due, and returns all key subjects
-// that are known to exist.
+// FindKeySubjects returns the key subjects that are known to exist for topics with unencoded keys.
+// Each call asks the registry about a limited number of topics that are new or due for a recheck.
 func (r *Registry) FindKeySubjects(ctx context.Context) (subjects []string) {
 	r.bare.mu.Lock()
 	topics := maps.Clone(r.bare.byTopic)

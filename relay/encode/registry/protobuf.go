@@ -27,7 +27,8 @@ type protoFile struct {
 type protoMessage struct {
 	name   string
 	fields map[protowire.Number]protoField
-	// isOpen: extensions or groups allow further numbers.
+	// isOpen: is set if the message has extensions or groups, so that unknown field numbers are
+	// allowed.
 	isOpen bool
 }
 
@@ -38,8 +39,8 @@ type protoField struct {
 
 var errNotProtobuf = errors.New("it is not Protobuf; relays frame Protobuf that the application has encoded, and do not convert JSON to it")
 
-// compileProtobuf takes a .proto file, or its descriptor in Base64, which some serializers
-// register.
+// compileProtobuf returns a function that checks and appends payloads of a Protobuf schema. It
+// takes a .proto file, or its descriptor in Base64, which some serializers register.
 func compileProtobuf(text string) (func(dst, payload []byte, recordName string) ([]byte, error), error) {
 	var file protoFile
 	descriptor, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
@@ -103,7 +104,8 @@ func (f *protoFile) addText(text string) error {
 	return nil
 }
 
-// isNestedTooDeeply protects the stack from the parser, which recurses without a limit.
+// isNestedTooDeeply reports whether the brackets of a .proto file nest deeper than the limit. This
+// protects the stack from the parser, which recurses without a limit.
 func isNestedTooDeeply(text string) bool {
 	var tokens scanner.Scanner
 	tokens.Init(strings.NewReader(text)).Error = func(*scanner.Scanner, string) {} // The parser reports errors.
@@ -158,7 +160,8 @@ func wireTypesOf(typeName string) []protowire.Type {
 	}
 }
 
-// appendBody puts the path of the message in its file before the payload.
+// appendBody checks the payload, and appends the index of its message in the .proto file and then
+// the payload, as Confluent's wire format requires.
 func (f *protoFile) appendBody(dst, payload []byte, recordName string) ([]byte, error) {
 	index := 0
 	if recordName != "" {
@@ -179,8 +182,8 @@ func (f *protoFile) appendBody(dst, payload []byte, recordName string) ([]byte, 
 	return append(dst, payload...), nil
 }
 
-// check looks at the message's own fields, not into nested messages. It names an unknown field only
-// if all others are right.
+// check validates the numbers and wire types of the payload's top-level fields. It reports an
+// unknown field only if all others are right.
 func (m protoMessage) check(payload []byte) (unknown error) {
 	for len(payload) > 0 {
 		number, wireType, rest, err := skipField(payload, 0)
@@ -198,7 +201,8 @@ func (m protoMessage) check(payload []byte) (unknown error) {
 	return unknown
 }
 
-// skipField skips a field within depth groups. The end of a group counts as a field of it.
+// skipField consumes one field, and returns its tag and the remaining data. depth is the number of
+// enclosing groups. The tag that ends a group is returned like a field.
 func skipField(data []byte, depth int) (number protowire.Number, wireType protowire.Type, rest []byte, err error) {
 	number, wireType, length := protowire.ConsumeTag(data)
 	if length < 0 {

@@ -17,17 +17,17 @@ import (
 
 const (
 	requestTimeout = 4 * time.Second
-	// failureServesFor is how long a failed read answers for further events.
+	// failureServesFor is how long a failed read is cached before an event may cause another request.
 	failureServesFor = 2 * time.Second
 	// maxFailures bounds the memory if rows keep naming new subjects.
 	maxFailures = 10_000
 )
 
-// Config requires all but Topic and Encoding.
+// Config configures a Registry. Topic, Encoding and the callbacks that say so are optional.
 type Config struct {
 	settings.SchemaRegistry
 
-	// Topic and Encoding are the fleet's.
+	// Topic and Encoding are the fleet's settings of those names.
 	Topic    string
 	Encoding settings.Encoding
 	// MaxBackoff is the longest time between two attempts of an event.
@@ -38,10 +38,11 @@ type Config struct {
 	// UsedEarlierVersion is called for each payload that is framed with an earlier version than the
 	// latest. It may be nil.
 	UsedEarlierVersion func()
-	// FirstUsedEarlierVersion gets each such version of a subject, once. It may be nil.
+	// FirstUsedEarlierVersion is called the first time that an earlier version of a subject is used.
+	// It may be nil.
 	FirstUsedEarlierVersion func(subject string, version int)
-	// FoundUnpinned gets each subject whose latest version frames encoded Avro, once. It may be nil,
-	// and must not call the Registry.
+	// FoundUnpinned is called once for each subject that frames binary Avro without a pinned version.
+	// It may be nil, and must not call the Registry.
 	FoundUnpinned func(subject string)
 	// ReloadFailed is told why changed credential files are not used.
 	ReloadFailed func(error)
@@ -70,13 +71,13 @@ type Registry struct {
 
 	mu      sync.Mutex
 	entries map[Key]*entry
-	// compilations are by id.
+	// compilations caches the compiled schemas by id.
 	compilations map[int]*compilation
 	// outage is the problem of the registry as a whole.
 	outage *problem.Problem
-	// hasWorked: a Check has found no problem.
+	// hasWorked: is set once a Check has found no problem.
 	hasWorked bool
-	// reported is the last argument of Changed, once isReported.
+	// reported is the problem last passed to Config.Changed. It is valid only if isReported is set.
 	reported   *problem.Problem
 	isReported bool
 }
@@ -92,11 +93,11 @@ type entry struct {
 	// readAt is when the last read began, and problem its failure.
 	readAt  time.Time
 	problem *problem.Problem
-	// failedAt is when that read ended, and refusedAt when the problem last kept an event back.
+	// failedAt is when the last read ended. refusedAt is when its problem last made an event wait.
 	failedAt, refusedAt time.Time
 }
 
-// New sends no request.
+// New returns a Registry with an empty cache. It sends no request.
 func New(c Config) (*Registry, error) {
 	web := secret.NewHTTPClient(secret.HTTPConfig{
 		Section: "schemaRegistry", TLS: c.TLS, Authentication: c.Authentication, Headers: c.Headers,
@@ -107,7 +108,12 @@ func New(c Config) (*Registry, error) {
 		return nil, err
 	}
 	return &Registry{
-		config: c, web: web, client: client, required: c.RequiredSubjects(c.Topic, c.Encoding), entries: map[Key]*entry{}, compilations: map[int]*compilation{},
+		config:       c,
+		web:          web,
+		client:       client,
+		required:     c.RequiredSubjects(c.Topic, c.Encoding),
+		entries:      map[Key]*entry{},
+		compilations: map[int]*compilation{},
 	}, nil
 }
 
@@ -125,9 +131,13 @@ type Failure struct {
 }
 
 // NoTime is the Failure of a read that its batch cannot wait for.
-var NoTime = &Failure{Problem: problem.WithCode(problem.Unreachable, errors.New("the batch has used up its time for reading schemas")), IsOutage: true}
+var NoTime = &Failure{
+	Problem:  problem.WithCode(problem.Unreachable, errors.New("the batch has used up its time for reading schemas")),
+	IsOutage: true,
+}
 
-// Read is Cached after a request, and returns a schema or a failure.
+// Read fetches a schema from the registry and updates the cache. It always returns either a schema
+// or a failure.
 func (r *Registry) Read(ctx context.Context, key Key, notBefore time.Time) (*Schema, *Failure) {
 	r.read(ctx, key)
 	if schema, failure := r.Cached(key, notBefore); schema != nil || failure != nil {
@@ -136,20 +146,20 @@ func (r *Registry) Read(ctx context.Context, key Key, notBefore time.Time) (*Sch
 	return nil, NoTime
 }
 
-// Cached returns the result of a read that began at or after notBefore, which may be zero. It
-// returns neither if a Read is due.
+// Cached returns the cached schema or failure of a read that began at or after notBefore, which may
+// be zero. If both results are nil, the caller should call Read.
 func (r *Registry) Cached(key Key, notBefore time.Time) (*Schema, *Failure) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch e := r.entries[key]; {
-	case e != nil && e.schema != nil && (notBefore.IsZero() || e.problem == nil && !e.readAt.Before(notBefore)):
+	case e != nil && e.hasSchemaSince(notBefore):
 		return e.schema, nil
 	case r.outage != nil:
 		if e != nil && e.problem != nil {
 			e.refusedAt = time.Now()
 		}
 		return nil, &Failure{Problem: r.outage, IsOutage: true}
-	case e != nil && e.problem != nil && time.Since(e.failedAt) < failureServesFor && (!isFinal(e.problem) || !e.readAt.Before(notBefore)):
+	case e != nil && e.hasFailureSince(notBefore):
 		isAbsent := e.problem.Code == problem.SubjectMissing || errors.Is(e.problem.Err, errNoReference)
 		mayBeHidden := isAbsent && (e.wasFound || r.config.HasLogin())
 		isHiddenSubject := mayBeHidden && key.Subject != "" // Any payload that begins with a zero can name an unknown id.
@@ -166,8 +176,27 @@ func (r *Registry) Cached(key Key, notBefore time.Time) (*Schema, *Failure) {
 	}
 }
 
-// keepsEventsBack is false for answers after which the framer looks elsewhere: at the subject of a
-// payload with an unknown id, and at the version before an unusable one.
+// hasSchemaSince reports whether the entry has a schema that a read at or after notBefore has
+// confirmed. With a zero notBefore, any cached schema counts.
+func (e *entry) hasSchemaSince(notBefore time.Time) bool {
+	if e.schema == nil {
+		return false
+	}
+	return notBefore.IsZero() || (e.problem == nil && !e.readAt.Before(notBefore))
+}
+
+// hasFailureSince reports whether the entry has a failure that is recent enough to reuse. The
+// registry's verdict on a schema, unlike an outage, must be from a read at or after notBefore.
+func (e *entry) hasFailureSince(notBefore time.Time) bool {
+	if e.problem == nil || time.Since(e.failedAt) >= failureServesFor {
+		return false
+	}
+	return !isFinal(e.problem) || !e.readAt.Before(notBefore)
+}
+
+// keepsEventsBack reports whether a failed lookup makes events wait. It does not if the encoder has
+// a fallback: the event's own subject after an unknown id, or the next older version after an
+// unusable one.
 func keepsEventsBack(key Key, p *problem.Problem) bool {
 	if key.Subject == "" {
 		return !isFinal(p) && !errors.Is(p.Err, errForbidden)
@@ -195,7 +224,8 @@ func (r *Registry) markUsedAsEarlier(key Key) (isFirstUse bool) {
 	return isFirstUse
 }
 
-// isFinal is true for what the registry has said about a schema, as opposed to a failure to ask it.
+// isFinal reports whether a problem is the registry's verdict on a schema (missing or unusable), as
+// opposed to a failed request.
 func isFinal(p *problem.Problem) bool {
 	return p.Code == problem.SubjectMissing || p.Code == problem.SchemaUnusable
 }
@@ -233,5 +263,6 @@ func (r *Registry) store(key Key, began time.Time, schema *Schema, err error) {
 }
 
 func (r *Registry) lacksPin(key Key, schema *Schema) bool {
-	return key.Subject != "" && r.versionOf(key) == latest && schema != nil && schema.binaryAvro != nil
+	followsLatest := key.Subject != "" && r.versionOf(key) == latest
+	return followsLatest && schema != nil && schema.binaryAvro != nil
 }

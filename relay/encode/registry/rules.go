@@ -29,8 +29,8 @@ func (s ruleSet) has(list string) bool {
 	return slices.ContainsFunc(rules, func(r rule) bool { return !r.Disabled })
 }
 
-// bindsWriters counts every list but that of migrations, so that a kind of rule which is unknown
-// here is not passed over.
+// bindsWriters reports whether the schema has rules that a serializer must apply. Every list except
+// the migration rules counts, so that an unknown kind of rule is never ignored.
 func (s ruleSet) bindsWriters() bool {
 	for list := range s {
 		if list != migrationRules && s.has(list) {
@@ -40,8 +40,8 @@ func (s ruleSet) bindsWriters() bool {
 	return false
 }
 
-// checkLaterRules reads the latest version of a key's subject. A rule comes with a new version, and
-// a key stays at its first one although the user has not chosen it.
+// checkLaterRules fails if the latest version of a key's subject has rules for serializers. Unless
+// the user pins a version, keys use the first one, and would miss a rule that was added later.
 func (r *Registry) checkLaterRules(ctx context.Context, key Key) error {
 	if key.Version == 0 || r.config.Versions[key.Subject] != 0 {
 		return nil

@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// KeyOf names the schema that the settings ask of a subject.
+// KeyOf returns the cache key of the schema that the settings select for a subject.
 func KeyOf(subject string, r settings.SchemaRegistry, encoding settings.Encoding) Key {
 	if encoding.Key == settings.KeyAvro && strings.HasSuffix(subject, settings.KeySubjectSuffix) {
 		return Key{Subject: subject, Version: r.KeyVersion(subject), IsScalar: true}
@@ -55,7 +55,7 @@ func newScalarSchema(from answer) (*Schema, error) {
 	return &Schema{ID: from.ID, ContentType: "application/avro", appendBody: found.append}, nil
 }
 
-// kindOf reads both "long" and {"type": "long"}.
+// kindOf returns the type name of an Avro schema, written as "long" or as {"type": "long"}.
 func kindOf(schema any) string {
 	if object, isObject := schema.(map[string]any); isObject {
 		return kindOf(object["type"])
@@ -69,8 +69,9 @@ func (s scalar) append(dst, content []byte, _ string) ([]byte, error) {
 	switch {
 	case s.kind == "int" || s.kind == "long":
 		n, err := strconv.ParseInt(string(content), 10, 64)
+		overflowsInt := s.kind == "int" && n != int64(int32(n)) //nolint:gosec // The conversion is the check.
 		// Two keys such as 7 and 007 must not become one, because relays keep no order between them.
-		if err != nil || s.kind == "int" && n != int64(int32(n)) || strconv.FormatInt(n, 10) != string(content) { //nolint:gosec // The conversion is the check.
+		if err != nil || overflowsInt || strconv.FormatInt(n, 10) != string(content) {
 			return nil, errors.New("it is not an integer that fits Avro's " + s.kind)
 		}
 		return binary.AppendVarint(dst, n), nil

@@ -22,9 +22,11 @@ type Schema struct {
 	AllowsEarlier bool
 
 	version int
-	// versions is all that the answer to Key.ListsVersions has.
+	// versions lists the subject's version numbers. In the result for Key.ListsVersions, it is the
+	// only field that is set.
 	versions []int
-	// appendBody appends what follows the id. Its error says why the payload does not fit.
+	// appendBody appends the encoded payload, which follows the schema id in the wire format. Its
+	// error says why the payload does not fit.
 	appendBody func(dst, payload []byte, recordName string) ([]byte, error)
 	// binaryAvro is nil unless the schema is Avro, and payloads are encoded already.
 	binaryAvro *avro.Schema
@@ -54,10 +56,11 @@ func (s *Schema) EarlierVersions(list *Schema) []int {
 // Append appends the payload in Confluent's wire format. The error names a field, and never a
 // value.
 func (s *Schema) Append(dst, payload []byte, recordName string) ([]byte, error) {
-	return s.appendBody(binary.BigEndian.AppendUint32(append(dst, 0), uint32(s.ID)), payload, recordName) //nolint:gosec // Ids have 32 bits.
+	dst = binary.BigEndian.AppendUint32(append(dst, 0), uint32(s.ID)) //nolint:gosec // Ids have 32 bits.
+	return s.appendBody(dst, payload, recordName)
 }
 
-// membersError is about an unknown or missing member of a payload that has no wrong value.
+// membersError marks the error of a payload whose only fault is an unknown or missing member.
 type membersError struct{ error }
 
 // OnlyMembersDiffer is true for an error of Append if the payload has unknown or missing members,
@@ -67,8 +70,8 @@ func OnlyMembersDiffer(err error) bool {
 	return is || avro.OnlyMembersDiffer(err)
 }
 
-// Frames says whether a payload that begins with this schema's id is in the wire format. Only with
-// binary Avro is the id not enough.
+// Frames reports whether a payload that begins with this schema's id is really in the wire format.
+// Binary Avro can begin so by chance, so the rest of it is validated too.
 func (s *Schema) Frames(payload []byte) bool {
 	return s.binaryAvro == nil || s.binaryAvro.CheckBinary(payload[FrameBytes:]) == nil
 }

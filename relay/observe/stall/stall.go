@@ -11,7 +11,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// reportEvery leaves half a tick of slack, so that a report falls on every full second.
+// reportEvery is the least time between two reports. It leaves half a tick of slack, so that a
+// report falls on every full second.
 const reportEvery = time.Second - event.Tick/2
 
 // Watch reports the longest stall of each second until ctx ends. All CPU throttling of that second
@@ -41,8 +42,8 @@ func watch(ctx context.Context, root fs.FS, report func(time.Duration)) {
 	}
 }
 
-// elapsed also reads the wall clock, because the monotonic one stops while the machine is
-// suspended.
+// elapsed returns the time between two instants. It also reads the wall clock, because the
+// monotonic one stops while the machine is suspended.
 func elapsed(from, to time.Time) time.Duration {
 	return max(to.Sub(from), to.Round(0).Sub(from.Round(0)))
 }

@@ -27,7 +27,8 @@ func throttling(root fs.FS) func() time.Duration {
 	}
 }
 
-// findCPUStat also tries the mount's root, where containers see their own cgroup.
+// findCPUStat returns the cpu.stat file of the process's cgroup, and its throttled time so far. It
+// also tries the mount's root, where containers see their own cgroup.
 func findCPUStat(root fs.FS) (file string, now time.Duration) {
 	own, err := fs.ReadFile(root, "proc/self/cgroup")
 	if err != nil {
@@ -57,7 +58,8 @@ func findCPUStat(root fs.FS) (file string, now time.Duration) {
 	return "", 0
 }
 
-// throttledTime reads the total, which is in nanoseconds in cgroup v1 and in microseconds in v2.
+// throttledTime reads the total throttled time from a cpu.stat file. It is in nanoseconds in cgroup
+// v1, and in microseconds in v2.
 func throttledTime(root fs.FS, file string) (time.Duration, bool) {
 	content, err := fs.ReadFile(root, file)
 	if err != nil {

@@ -250,7 +250,7 @@ var errTooManyConnects = errors.New(`the broker answers "Too many connects": its
 // isTooManyConnects goes by the message, because MSK gives this refusal the error code of a wrong
 // login.
 func isTooManyConnects(err error) bool {
-	return errors.Is(err, errTooManyConnects) || isRefusedLogin(err) && strings.Contains(err.Error(), "Too many connects")
+	return errors.Is(err, errTooManyConnects) || (isRefusedLogin(err) && strings.Contains(err.Error(), "Too many connects"))
 }
 
 // maxErrorCode is an upper bound of Kafka's error codes.
@@ -298,7 +298,8 @@ func IsTopicError(err error) bool {
 		return true
 	}
 	code := Classify(err).Code
-	return IsBrokerError(err) && (code == problem.TopicMissing || code == problem.TopicForbidden) && !errors.Is(err, sarama.ErrClusterAuthorizationFailed)
+	isAboutTopic := code == problem.TopicMissing || code == problem.TopicForbidden
+	return IsBrokerError(err) && isAboutTopic && !errors.Is(err, sarama.ErrClusterAuthorizationFailed)
 }
 
 // MaySpareOtherTopics reports whether other topics may work despite err. That holds for an error
@@ -309,9 +310,10 @@ func MaySpareOtherTopics(err error) bool {
 	}
 	code, _ := errors.AsType[sarama.KError](err)
 	v, isListed := errorCodes[code]
+	blamesRecordOrProducer := v.Class == ClassEvent || v.NewProducerID
 	// UNKNOWN_SERVER_ERROR is excluded, because a single poison event can cause it. That event is
 	// found only if its outcome stays Unknown, and not if it is postponed along with its topic.
-	return isListed && code != sarama.ErrUnknown && v.Class != ClassEvent && !v.NewProducerID
+	return isListed && code != sarama.ErrUnknown && !blamesRecordOrProducer
 }
 
 // LacksReplicas reports whether a broker blames the partition's replicas or leader for a failure,

@@ -163,7 +163,8 @@ func (k *Cluster) fallback(bootstrapServers []string) (learnt metadata, silence 
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	learnt = k.learnt
-	learnt.brokers = slices.DeleteFunc(slices.Clone(learnt.brokers), func(address string) bool { return slices.Contains(bootstrapServers, address) })
+	isBootstrapServer := func(address string) bool { return slices.Contains(bootstrapServers, address) }
+	learnt.brokers = slices.DeleteFunc(slices.Clone(learnt.brokers), isBootstrapServer)
 	return learnt, k.silence
 }
 

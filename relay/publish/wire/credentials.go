@@ -76,7 +76,7 @@ func (c *Credentials) login(ctx context.Context) (*login, error) {
 	}
 	err := c.reload(ctx, retestInterval)
 	current := c.rotation.InUse()
-	if current == nil || err != nil && current.files.cloud.HasExpired() {
+	if current == nil || (err != nil && current.files.cloud.HasExpired()) {
 		return nil, err
 	}
 	return current, current.prepare(ctx)

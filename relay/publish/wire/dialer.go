@@ -298,7 +298,8 @@ func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, addres
 	}
 	_ = conn.Close()
 	if secret.LacksSubjectAltName(err) {
-		return nil, problem.WithCode(problem.TLSFailed, fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", secret.ErrNoSubjectAltName), problem.DetailNoSubjectAltName)
+		cause := fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", secret.ErrNoSubjectAltName)
+		return nil, problem.WithCode(problem.TLSFailed, cause, problem.DetailNoSubjectAltName)
 	}
 	err = fmt.Errorf("%w: %w", errTLSHandshake, err)
 	if isClosedByPeer(err) {
@@ -308,7 +309,10 @@ func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, addres
 }
 
 func isClosedByPeer(err error) bool {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return true
+	}
 	var op *net.OpError
-	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
-		errors.As(err, &op) && (op.Op == "read" || op.Op == "write") && !op.Timeout() && !errors.Is(err, net.ErrClosed)
+	failedInTransfer := errors.As(err, &op) && (op.Op == "read" || op.Op == "write")
+	return failedInTransfer && !op.Timeout() && !errors.Is(err, net.ErrClosed)
 }

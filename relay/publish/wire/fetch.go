@@ -122,7 +122,12 @@ func committedRecords(from TopicPartition, block *sarama.FetchResponseBlock) (re
 		case !batch.IsTransactional || !isAborting[batch.ProducerID]:
 			for _, r := range batch.Records {
 				records = append(records, event.Record{
-					Topic: from.Topic, Partition: from.Partition, Offset: batch.FirstOffset + r.OffsetDelta, Key: r.Key, Value: r.Value, Headers: HeadersOf(r.Headers),
+					Topic:     from.Topic,
+					Partition: from.Partition,
+					Offset:    batch.FirstOffset + r.OffsetDelta,
+					Key:       r.Key,
+					Value:     r.Value,
+					Headers:   HeadersOf(r.Headers),
 				})
 			}
 		}

@@ -46,7 +46,9 @@ func (c *checkedConn) Read(p []byte) (int, error) {
 		return 0, c.err
 	}
 	n, err := c.Conn.Read(p)
-	if n == 0 && c.secure && !c.sawResponse && len(c.prefix) == 0 && err != nil && isClosedByPeer(err) {
+	receivedNothing := n == 0 && !c.sawResponse && len(c.prefix) == 0
+	closedBeforeFirstByte := receivedNothing && err != nil && isClosedByPeer(err)
+	if c.secure && closedBeforeFirstByte {
 		c.err = handshakeError{fmt.Errorf("%w: %w", errClientCertificate, err)}
 	} else {
 		c.err = c.scan(p[:n])
@@ -113,7 +115,8 @@ func (c *checkedConn) scan(p []byte) error {
 
 func (c *checkedConn) lengthError(length uint32) error {
 	if c.sawResponse {
-		return fmt.Errorf("the broker's response has %d bytes, which is not between %d and %d: %w", length, minResponseBytes, maxResponseBytes, io.ErrUnexpectedEOF)
+		return fmt.Errorf("the broker's response has %d bytes, which is not between %d and %d: %w",
+			length, minResponseBytes, maxResponseBytes, io.ErrUnexpectedEOF)
 	}
 	return marked(fmt.Errorf("%w%s", errNotKafka, otherProtocols[string(c.prefix)]), io.ErrUnexpectedEOF)
 }

@@ -87,7 +87,8 @@ func newLogin(c Config, identity *secret.Identity, files fileContents) (*login, 
 		if a.OAuth != nil {
 			l.oauth, err = secret.NewOAuth(*a.OAuth, files.oauth)
 		} else if identity == nil && !secret.IsBearerToken(files.token) {
-			err = invalidCredentials(`the token file holds no bearer token: write the token alone, without "Bearer", quotes or JSON`, problem.DetailToken)
+			err = invalidCredentials(`the token file holds no bearer token: write the token alone, without "Bearer", quotes or JSON`,
+				problem.DetailToken)
 		}
 	case settings.ScramSHA256, settings.ScramSHA512:
 		l.scram, err = newScramClient(l.mechanism, files)

@@ -28,7 +28,8 @@ const maxNameBytes = 249
 
 // IsLegalName reports whether Kafka allows a topic of that name.
 func IsLegalName(topic string) bool {
-	return len(topic) <= maxNameBytes && legalName.MatchString(topic) && topic != "." && topic != ".."
+	isReserved := topic == "." || topic == ".."
+	return len(topic) <= maxNameBytes && legalName.MatchString(topic) && !isReserved
 }
 
 // DiscoverBrokers requests metadata for an invalid topic name, which returns only the brokers.
@@ -307,7 +308,9 @@ type ClusterIDs struct {
 // AskCluster asks one broker for the ids of its cluster and of the topics, bypassing sarama's
 // cache. Each topic gets an id or an error. A broker without a cluster id counts as one of the
 // cluster that has named it, and a broker of another cluster is an error.
-func (c *Client) AskCluster(ctx context.Context, broker *sarama.Broker, topics []string) (found ClusterIDs, failed map[string]error, err error) {
+func (c *Client) AskCluster(
+	ctx context.Context, broker *sarama.Broker, topics []string,
+) (found ClusterIDs, failed map[string]error, err error) {
 	type response struct {
 		clusterID string
 		topics    []*sarama.TopicMetadata
@@ -332,7 +335,8 @@ func (c *Client) AskCluster(ctx context.Context, broker *sarama.Broker, topics [
 	}
 	for _, t := range got.topics {
 		failed[t.Name] = t.Err
-		if errors.Is(t.Err, sarama.ErrNoError) || errors.Is(t.Err, sarama.ErrLeaderNotAvailable) && len(t.Partitions) > 0 {
+		existsWithoutLeader := errors.Is(t.Err, sarama.ErrLeaderNotAvailable) && len(t.Partitions) > 0
+		if errors.Is(t.Err, sarama.ErrNoError) || existsWithoutLeader {
 			found.TopicIDs[t.Name], failed[t.Name] = t.Uuid, nil
 		}
 	}
@@ -366,7 +370,10 @@ func (c *Client) TopicSize(ctx context.Context, name string) (partitions, replic
 // topic is no error.
 func (c *Client) CreateTopic(ctx context.Context, name string, partitions int32, replicationFactor int16) (created bool, err error) {
 	const brokersDefault = -1
-	detail := &sarama.TopicDetail{NumPartitions: cmp.Or(partitions, brokersDefault), ReplicationFactor: cmp.Or(replicationFactor, brokersDefault)}
+	detail := &sarama.TopicDetail{
+		NumPartitions:     cmp.Or(partitions, brokersDefault),
+		ReplicationFactor: cmp.Or(replicationFactor, brokersDefault),
+	}
 	return await(ctx, c, func() (bool, error) { return c.createTopic(name, detail) })
 }
 

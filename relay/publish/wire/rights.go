@@ -31,7 +31,8 @@ func (c *Client) MissingRights(ctx context.Context, existing TopicPartition, unu
 		if got.Err != nil {
 			return
 		}
-		if block := got.Response.GetBlock(existing.Topic, unused); block != nil && errors.Is(block.Err, sarama.ErrTopicAuthorizationFailed) {
+		block := got.Response.GetBlock(existing.Topic, unused)
+		if block != nil && errors.Is(block.Err, sarama.ErrTopicAuthorizationFailed) {
 			missing = append(missing, "Write")
 		}
 	})
