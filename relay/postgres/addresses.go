@@ -29,7 +29,8 @@ type route struct {
 	// hostOf has the URI's name for each address.
 	hostOf map[string]string
 
-	// mu is needed because the driver also dials in the background, to cancel a statement.
+	// mu guards the fields below, because the driver also dials in the background, to cancel a
+	// statement.
 	mu     sync.Mutex
 	dialed []string
 	// timeoutAt is when the attempt on the last address in dialed times out. It is zero once the
@@ -109,19 +110,19 @@ func resolve(ctx context.Context, lookUp pgconn.LookupFunc, host *pgconn.Fallbac
 func (r *route) watch(config *pgconn.Config) {
 	dial, validate := config.DialFunc, config.ValidateConnect
 	config.DialFunc = func(ctx context.Context, network, at string) (net.Conn, error) {
-		r.moveTo(ctx, at)
+		r.recordDial(ctx, at)
 		return dial(ctx, network, at)
 	}
 	config.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		err := validate(ctx, conn)
 		if err == nil {
-			r.arrive()
+			r.recordSuccess()
 		}
 		return err
 	}
 }
 
-func (r *route) moveTo(ctx context.Context, at string) {
+func (r *route) recordDial(ctx context.Context, at string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.targets[at] == nil || slices.Contains(r.dialed, at) {
@@ -137,7 +138,7 @@ func (r *route) moveTo(ctx context.Context, at string) {
 	}
 }
 
-func (r *route) arrive() {
+func (r *route) recordSuccess() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.timeoutAt = time.Time{}

@@ -22,7 +22,8 @@ func (c Config) explainAlerts(parsed *pgx.ConnConfig, files secret.TLSFiles) {
 	}
 }
 
-// alertStreams covers both directions, because the first write makes the handshake.
+// alertStreams adds an explanation to the TLS alerts in a connection's errors. It covers both
+// directions, because the first write makes the handshake.
 type alertStreams struct {
 	reader io.Reader
 	writer io.Writer

@@ -26,7 +26,8 @@ type backend struct {
 
 const backendKey = "relayfleet.backend"
 
-// backendOf returns nil with pooling Transaction, and for the second connection of a probe.
+// backendOf returns the backend that conn got at its login. It returns nil with pooling
+// Transaction, and for the second connection of a probe.
 func backendOf(conn *pgconn.PgConn) *backend {
 	b, _ := conn.CustomData()[backendKey].(*backend)
 	return b
@@ -56,7 +57,7 @@ func (c Config) guardSQL(pid string) string {
 	return templates.Render("session_guard", map[string]any{"Backend": Literal(pid), "TransactionTimeout": c.transactionTimeout()})
 }
 
-// changedBackend is the reason in session_guard.sql.
+// changedBackend is the error text with which session_guard.sql fails.
 const changedBackend = "the pooler has changed the backend of this connection"
 
 // showsAnotherBackend says whether err proves that a statement ran in another backend than the
@@ -64,7 +65,10 @@ const changedBackend = "the pooler has changed the backend of this connection"
 // error with a CONTEXT field (Where) was raised inside a user's function, and proves nothing.
 func showsAnotherBackend(err *pgconn.PgError) bool {
 	const noSuchStatement, duplicateStatement = "26000", "42P05"
-	return err.Where == "" && (err.Code == noSuchStatement || err.Code == duplicateStatement || GuardReason(err) == changedBackend)
+	if err.Where != "" {
+		return false
+	}
+	return err.Code == noSuchStatement || err.Code == duplicateStatement || GuardReason(err) == changedBackend
 }
 
 // watchErrors refuses the pooler as soon as any error of the server shows a changed backend. It
@@ -108,8 +112,8 @@ type Session interface {
 	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
 }
 
-// Guard returns conn for statements whose effect outlasts their transaction: settings, session
-// locks and LISTEN. They fail with PoolingMismatch before they run in another client's backend.
+// Guard wraps conn for statements whose effect outlasts their transaction: settings, session locks
+// and LISTEN. They then fail with PoolingMismatch instead of running in another client's backend.
 func Guard(conn *pgx.Conn) Session {
 	if !IsPooled(conn) {
 		return conn

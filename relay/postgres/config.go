@@ -36,18 +36,19 @@ type Config struct {
 	// Log is told of silent addresses and refused connections. Unset, it is the default logger.
 	Log *slog.Logger
 
-	// distance is shared by the connections of one DB.
+	// distance is the measured round-trip time to the database, shared by the connections of one
+	// DB.
 	distance *distance
-	// cloud is nil unless Identity is set.
+	// cloud provides the login tokens of a cloud identity. It is nil unless Identity is set.
 	cloud *secret.Identity
 	// relayID is in the advisory lock that marks each connection of one DB.
 	relayID int32
-	// pooler is nil in DB.config. reloadCredentials sets it in the copy from which the connections to
-	// one URI are made.
+	// pooler is what is known about the pooler behind one URI. It is nil in DB.config:
+	// reloadCredentials sets it in the copy from which the connections to that URI are made.
 	pooler *pooler
 }
 
-// connectTimeout applies to each address of a host.
+// connectTimeout limits the attempt to connect to one address of a host.
 const connectTimeout = 5 * time.Second
 
 func (c Config) withDefaults() Config {

@@ -16,7 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// credentials are the files' content at one moment.
+// credentials are the connection URI and the TLS files, as they were read at one moment.
 type credentials struct {
 	uri string
 	tls secret.TLSFiles
@@ -130,7 +130,11 @@ func (c Config) readCredentials() (credentials, error) {
 func readFile(detail, description, path string, trim func(string) string) (string, error) {
 	content, err := secret.ReadFile(path, trim)
 	if err != nil {
-		return "", &problem.Problem{Code: problem.CredentialsMissing, Details: []string{detail}, Err: fmt.Errorf("read %s: %w", description, err)}
+		return "", &problem.Problem{
+			Code:    problem.CredentialsMissing,
+			Details: []string{detail},
+			Err:     fmt.Errorf("read %s: %w", description, err),
+		}
 	}
 	return content, nil
 }
@@ -199,7 +203,8 @@ func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
 		}
 		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "unix" {
 			return &problem.Problem{Code: problem.TLSTooWeak, Err: fmt.Errorf(
-				"the host in the connection URI is a Unix socket, which does not support %s: set database.tls.mode to Disable and remove sslmode", c.TLS.Mode)}
+				"the host in the connection URI is a Unix socket, which does not support %s: "+
+					"set database.tls.mode to Disable and remove sslmode", c.TLS.Mode)}
 		}
 		host.TLSConfig = shared.Clone()
 		host.TLSConfig.ServerName = host.Host
@@ -208,8 +213,8 @@ func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
 	return nil
 }
 
-// requireOneHostForIdentity is needed because a token of AWS is for one host, and the driver has
-// one password for all.
+// requireOneHostForIdentity refuses a URI with several hosts for an AWS identity. A token of AWS is
+// valid for one host, and the driver has one password for all.
 func (c Config) requireOneHostForIdentity(parsed *pgx.ConnConfig) error {
 	if c.Identity != nil && c.Identity.AWS != nil && len(hosts(parsed)) > 1 {
 		return &problem.Problem{Code: problem.CredentialsInvalid, Details: []string{problem.DetailIdentity}, Err: errors.New(
@@ -228,7 +233,8 @@ func (c Config) signLogin(ctx context.Context, connection *pgconn.Config) error 
 	if err != nil {
 		return secretProblem(err)
 	}
-	connection.Password, err = credentials.DatabasePassword(ctx, net.JoinHostPort(connection.Host, strconv.Itoa(int(connection.Port))), connection.User)
+	endpoint := net.JoinHostPort(connection.Host, strconv.Itoa(int(connection.Port)))
+	connection.Password, err = credentials.DatabasePassword(ctx, endpoint, connection.User)
 	return err
 }
 

@@ -41,7 +41,8 @@ type DB struct {
 	rotation secret.Rotation[credentials, login]
 	// hasReplacedCredentials means that the pool may hold connections made with previous credentials.
 	hasReplacedCredentials atomic.Bool
-	// newestPooler belongs to the URI that the files had when they were last read.
+	// newestPooler is what is known about the pooler behind the URI that was last read from the
+	// files.
 	newestPooler struct {
 		sync.Mutex
 		pooler *pooler
@@ -133,7 +134,8 @@ func (db *DB) HandleError(err error) error {
 	if isFromServer {
 		db.latestError.Store(server)
 	}
-	if p.Code == problem.ReadOnly || p.Code == problem.PoolingMismatch || (isFromServer && p.Code == problem.Unreachable) {
+	serverEndsSessions := isFromServer && p.Code == problem.Unreachable
+	if p.Code == problem.ReadOnly || p.Code == problem.PoolingMismatch || serverEndsSessions {
 		db.Reconnect()
 	}
 	return p
@@ -142,7 +144,7 @@ func (db *DB) HandleError(err error) error {
 // Identity is the role and the database of a connection, as the server names them.
 type Identity struct{ Role, Database string }
 
-// Identify connects and asks the server.
+// Identify asks the server for the role and the database of a connection.
 func (db *DB) Identify(ctx context.Context) (id Identity, err error) {
 	if err := db.pool.QueryRow(ctx, templates.Render("create_identity", nil)).Scan(&id.Role, &id.Database); err != nil {
 		return id, db.HandleError(err)
@@ -231,7 +233,8 @@ func (db *DB) takeTurn() {
 	}
 }
 
-// take returns nil if fewer than limit turns were taken, and otherwise a channel to wait on.
+// take takes a turn and returns nil if fewer than limit are taken. Otherwise it returns a channel
+// that is closed when a turn ends.
 func (t *turns) take(limit int32) <-chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()

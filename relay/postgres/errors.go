@@ -52,7 +52,11 @@ func Classify(err error) *problem.Problem {
 func isDiskFull(err error) bool {
 	const diskFull, internalError = "53100", "XX000"
 	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && (server.Code == diskFull || server.Code == internalError && strings.Contains(strings.ToLower(server.Message), "quota exceeded"))
+	if !ok {
+		return false
+	}
+	exceedsQuota := server.Code == internalError && strings.Contains(strings.ToLower(server.Message), "quota exceeded")
+	return server.Code == diskFull || exceedsQuota
 }
 
 func tlsProblem(err error) *problem.Problem {
@@ -62,10 +66,14 @@ func tlsProblem(err error) *problem.Problem {
 	if lacksSubjectAltName(err) {
 		return &problem.Problem{Code: problem.TLSFailed, Details: []string{problem.DetailNoSubjectAltName}, Err: noSubjectAltNameError{err}}
 	}
-	return &problem.Problem{Code: problem.TLSFailed, Err: fmt.Errorf("%w (the stricter of database.tls.mode and a URI's sslmode applies)", err)}
+	return &problem.Problem{
+		Code: problem.TLSFailed,
+		Err:  fmt.Errorf("%w (the stricter of database.tls.mode and a URI's sslmode applies)", err),
+	}
 }
 
-// noSubjectAltNameError replaces Go's message, which reads as if the host were wrong.
+// noSubjectAltNameError says that the server's certificate has no subject alternative name. It
+// replaces Go's message, which reads as if the host were wrong.
 type noSubjectAltNameError struct{ cause error }
 
 func (e noSubjectAltNameError) Unwrap() error { return e.cause }
@@ -88,8 +96,8 @@ func withoutConfig(err error) error {
 	return err
 }
 
-// code prefers a server error to a network error: with several hosts, the host that responded tells
-// more.
+// code returns the problem code for err. It prefers a server error to a network error: with several
+// hosts, the host that responded tells more.
 func code(err error) problem.Code {
 	var server *pgconn.PgError
 	switch {
@@ -174,9 +182,9 @@ func isTLS(err error) bool {
 	if errors.As(err, &op) && op.Op == "remote error" {
 		return true // The server's alert, which has no type of its own.
 	}
-	return errors.As(err, &authority) || errors.As(err, &host) || errors.As(err, &invalid) ||
-		errors.As(err, &verify) || errors.As(err, &record) || errors.As(err, &alert) ||
-		strings.Contains(err.Error(), refusedTLS)
+	isBadCertificate := errors.As(err, &authority) || errors.As(err, &host) || errors.As(err, &invalid) || errors.As(err, &verify)
+	isProtocolError := errors.As(err, &record) || errors.As(err, &alert)
+	return isBadCertificate || isProtocolError || strings.Contains(err.Error(), refusedTLS)
 }
 
 func isNetwork(err error) bool {

@@ -14,7 +14,8 @@ import (
 const (
 	// probeTimeout limits LISTEN and the round trip of a probe.
 	probeTimeout = 5 * time.Second
-	// probePayload marks a probe, which is not a hint. Relays of all versions must agree on it.
+	// probePayload marks a notification that only tests the listener and announces no rows. Relays
+	// of all versions must agree on it.
 	probePayload = "relayfleet: can you hear me?"
 )
 
@@ -94,7 +95,8 @@ func (l *Listener) subscribe(ctx context.Context, conn *pgx.Conn) error {
 	return err
 }
 
-// subscription keeps only the newest notification; the driver would buffer all of them.
+// subscription is a connection that listens. It keeps only the newest notification; the driver
+// would buffer all of them.
 type subscription struct {
 	conn   *pgconn.PgConn
 	newest *pgconn.Notification

@@ -51,7 +51,8 @@ func (p *pooler) refuse() error {
 	return p.refusal()
 }
 
-// refusal is nil until backends have been seen to be shared.
+// refusal returns a PoolingMismatch error once the pooler has been seen to share backends, and nil
+// until then.
 func (p *pooler) refusal() error {
 	if !p.isRefused.Load() {
 		return nil
@@ -89,7 +90,8 @@ func (db *DB) SharedSessionError() error {
 func sharedSessionText(byShard bool) string {
 	advice := "set database.pooling to Transaction, or bypass the pooler"
 	if byShard {
-		advice = "claims by shard need a session, so connect directly or through a pooler in session mode, or use a preset with a status column"
+		advice = "claims by shard need a session, so connect directly or through a pooler in session mode, " +
+			"or use a preset with a status column"
 	}
 	return "a connection does not keep its session from one transaction to the next, as behind a pooler in transaction mode: " + advice
 }

@@ -61,7 +61,8 @@ func (r *Reader) ReadAhead(ctx context.Context, reads ...Read) error {
 	}
 	const dataException, invalidSchema, syntaxOrAccess = "22", "3F", "42"
 	if server, ok := errors.AsType[*pgconn.PgError](err); ok {
-		if slices.ContainsFunc([]string{dataException, invalidSchema, syntaxOrAccess}, func(class string) bool { return strings.HasPrefix(server.Code, class) }) {
+		isErrorClass := func(class string) bool { return strings.HasPrefix(server.Code, class) }
+		if slices.ContainsFunc([]string{dataException, invalidSchema, syntaxOrAccess}, isErrorClass) {
 			return nil
 		}
 	}
@@ -148,8 +149,8 @@ func (r *Reader) queue(ctx context.Context, batch *pgconn.Batch, read Read) (err
 
 var errUnexpectedResult = errors.New("unexpected result shape from PostgreSQL")
 
-// readAll closes the connection if the driver panics, as it does on ReadyForQuery messages inside a
-// result.
+// readAll reads all results of a response. It closes the connection if the driver panics, as it
+// does on ReadyForQuery messages inside a result.
 func readAll(ctx context.Context, conn *pgconn.PgConn, response *pgconn.MultiResultReader) (results []*pgconn.Result, err error) {
 	defer func() {
 		if recover() != nil {

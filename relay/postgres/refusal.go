@@ -16,15 +16,17 @@ import (
 // limit is reached, pg_hba.conf has been edited, or a smart shutdown has begun. Callers then take
 // turns on the open ones.
 
-// refusalPace keeps a busy relay from trying a refused login for each statement. An attempt can be
-// slow, because a full pooler refuses by letting it time out.
+// refusalPace sets the pause after a refused connection, so that a busy relay does not try again
+// for each statement. An attempt can be slow, because a full pooler refuses by letting it time out.
 var refusalPace = job.Pace{Factor: 10, Min: 2 * time.Second}
 
 const (
-	// maxSharingWait ends the wait of a caller who holds the only open connection itself.
+	// maxSharingWait limits the wait for an open connection, because the caller may itself hold the
+	// only one.
 	maxSharingWait = 10 * time.Second
-	// refusalLifetime ends the warning of a relay that needs no further connection, and so cannot
-	// learn that they work again. It is as long as CloudNativePG's smart shutdown by default.
+	// refusalLifetime is how long a refusal is reported. It must expire, because a relay that needs
+	// no further connection cannot learn that connecting works again. It is as long as
+	// CloudNativePG's smart shutdown by default.
 	refusalLifetime = 3 * time.Minute
 )
 
@@ -36,7 +38,8 @@ type refusal struct {
 
 func (r *refusal) isRecent() bool { return r != nil && time.Since(r.retryAt) < refusalLifetime }
 
-// isAboutLogin is false if the server is full or takes no connections, whatever their credentials.
+// isAboutLogin says whether the server has refused the login itself. It is false if the server is
+// full or takes no connections at all.
 func (r *refusal) isAboutLogin() bool {
 	return !r.cause.Overload && r.cause.Code != problem.Unreachable
 }
@@ -77,7 +80,8 @@ func (db *DB) acquireOrShare(ctx context.Context) (*pgxpool.Conn, error) {
 		began, attempt := time.Now(), ctx
 		var released <-chan struct{}
 		last := db.refusal.Load()
-		if last != nil && began.Before(last.retryAt) && began.Before(giveUpAt) && db.open.Load() > 0 {
+		isBackingOff := last != nil && began.Before(last.retryAt)
+		if isBackingOff && began.Before(giveUpAt) && db.open.Load() > 0 {
 			attempt, released = context.WithValue(ctx, openOnlyKey{}, true), db.turns.take(0)
 		}
 		conn, err := db.pool.Acquire(attempt)
@@ -87,7 +91,9 @@ func (db *DB) acquireOrShare(ctx context.Context) (*pgxpool.Conn, error) {
 			case <-released:
 			case <-time.After(busyWait): // Not every user of the pool takes a turn.
 			}
-		case err == nil, released != nil, ctx.Err() != nil, db.open.Load() == 0, !began.Before(giveUpAt):
+		case err == nil, released != nil, ctx.Err() != nil: // The server has refused nothing.
+			return conn, err
+		case db.open.Load() == 0, !began.Before(giveUpAt): // There is no connection to wait for, or no time.
 			return conn, err
 		case !db.noteRefusal(err, time.Since(began)):
 			return nil, err
@@ -108,7 +114,8 @@ func (db *DB) noteRefusal(err error, took time.Duration) bool {
 	}
 	attributes := []any{"dependency", "database", "code", cause.Code, "error", cause}
 	if cause.Code == problem.Unreachable {
-		attributes = append(attributes, "remedy", "if the server is in a smart shutdown, which waits for these sessions, finish it with a fast one")
+		attributes = append(attributes,
+			"remedy", "if the server is in a smart shutdown, which waits for these sessions, finish it with a fast one")
 	}
 	db.config.Log.Warn("cannot open another connection, continuing with the open ones", attributes...)
 	return true

@@ -36,7 +36,7 @@ type responseLimiter struct {
 	header    []byte
 	kind      byte
 	remaining int
-	// rowBytes counts the rows of the current response.
+	// rowBytes is the total size of the rows in the current response.
 	rowBytes int
 	// parameter is the ParameterStatus message being read; parameters are the names seen so far.
 	parameter  []byte
@@ -122,8 +122,8 @@ func (l *responseLimiter) checkSize() error {
 	return nil
 }
 
-// countParameter limits distinct names, because the driver keeps each for the life of the
-// connection.
+// countParameter records the name of a parameter that the server has reported, and fails if there
+// are too many. The driver keeps each for the life of the connection.
 func (l *responseLimiter) countParameter() error {
 	name, _, _ := bytes.Cut(l.parameter, []byte{0})
 	l.parameters[string(name)] = true

@@ -15,9 +15,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// setSession overrides the defaults of role and database. The settings are sent after the login,
-// because PgBouncer refuses them as startup parameters. Behind a pooler in transaction mode, Flush
-// sets them instead.
+// setSession makes each connection apply the relay's session settings, which override the defaults
+// of role and database. They are sent after the login, because PgBouncer refuses them as startup
+// parameters. Behind a pooler in transaction mode, Flush sets them instead.
 func (c Config) setSession(parsed *pgx.ConnConfig) {
 	parsed.ConnectTimeout = connectTimeout
 	parsed.ValidateConnect = requireWritable
@@ -68,7 +68,8 @@ func announcedPID(conn *pgconn.PgConn) string { return strconv.FormatUint(uint64
 func (c Config) startSession(ctx context.Context, conn *pgconn.PgConn, parameters map[string]string) error {
 	data := c.settingsData(parameters)
 	data["PID"] = announcedPID(conn)
-	values, err := lastValues(ctx, conn, templates.Render("session_pin", nil)+templates.Render("session_settings", data)+sessionPIDSQL+readOnlySQL, 2)
+	sql := templates.Render("session_pin", nil) + templates.Render("session_settings", data) + sessionPIDSQL + readOnlySQL
+	values, err := lastValues(ctx, conn, sql, 2)
 	if err != nil {
 		return err
 	}
@@ -180,7 +181,8 @@ func milliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseco
 // "rflc" in ASCII.
 const ConnectionLockKey = 1919315043
 
-// RelayID is the second half of that lock, and the same for all connections of db.
+// RelayID returns the second half of the advisory lock that marks a relay's connection. It is the
+// same for all connections of db.
 func (db *DB) RelayID() int32 { return db.config.relayID }
 
 // transactionTimeout is the value for transaction_timeout, or empty without a lease. It always

@@ -50,7 +50,8 @@ func StandbysRead() Read {
 	return NewRead(templates.Render("standby_waits", nil), pgx.StrictNamedArgs{"patience_ms": standbyPatience.Milliseconds()})
 }
 
-// ReadStandbys needs no grant, unless the statistics views are revoked from PUBLIC.
+// ReadStandbys reads the state of synchronous replication. It needs no grant, unless the statistics
+// views are revoked from PUBLIC.
 func ReadStandbys(ctx context.Context, q Querier) (Standbys, error) {
 	result, err := StandbysRead().From(ctx, q)
 	if err != nil {
@@ -62,7 +63,8 @@ func ReadStandbys(ctx context.Context, q Querier) (Standbys, error) {
 // AreMissing says whether a synchronous commit waits, or would wait.
 func (s Standbys) AreMissing() bool { return len(s.Waiting) > 0 || s.tooFewAreConnected() }
 
-// The setting is a list of names, either alone or as in FIRST 2 (a, b, c).
+// These patterns parse synchronous_standby_names: a list of names, either alone or as in FIRST 2
+// (a, b, c).
 var (
 	countedStandbys = regexp.MustCompile(`(?is)^\s*(?:first\s+|any\s+)?(\d+)\s*\((.*)\)\s*$`)
 	standbyName     = regexp.MustCompile(`"(?:[^"]|"")*"|[^,\s]+`)
@@ -88,7 +90,8 @@ func (s Standbys) tooFewAreConnected() bool {
 func listsStandby(names []string, standby string) bool {
 	quoted := pgx.Identifier{standby}.Sanitize()
 	return slices.ContainsFunc(names, func(name string) bool {
-		return name == "*" || name == `"*"` || strings.EqualFold(name, standby) || strings.EqualFold(name, quoted)
+		isWildcard := name == "*" || name == `"*"`
+		return isWildcard || strings.EqualFold(name, standby) || strings.EqualFold(name, quoted)
 	})
 }
 

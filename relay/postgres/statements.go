@@ -42,8 +42,8 @@ func (t Templates) Render(name string, data any) string {
 	return taggedQuery.ReplaceAllString(sql, "$0 $1")
 }
 
-// The tag is repeated after a query's first word: in PostgreSQL 18, pg_stat_statements drops
-// leading comments.
+// taggedQuery matches a query's tag and first word. Render repeats the tag after that word, because
+// pg_stat_statements drops leading comments in PostgreSQL 18.
 var taggedQuery = regexp.MustCompile(`^(/\* relayfleet:\w+ \*/)\n(SELECT|WITH|INSERT|UPDATE|DELETE)\b`)
 
 // All renders every file, sorted by name.

@@ -92,8 +92,9 @@ func tlsStep(err error) string {
 	return ""
 }
 
-// loginStep reads the server's message, because these refusals share one SQLSTATE. Of a translated
-// message it recognizes only the name of pg_hba.conf.
+// loginStep returns the detail that says why a login was refused, or "". It reads the server's
+// message, because these refusals share one SQLSTATE. Of a translated message it recognizes only
+// the name of pg_hba.conf.
 func loginStep(err error) string {
 	switch {
 	case hasState(err, "28P01"), mentions(err, "authentication failed") && !mentions(err, "certificate authentication failed"):
@@ -128,7 +129,8 @@ func mentions(err error, texts ...string) bool {
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(err.Error(), text) })
 }
 
-// hasState looks at the errors of all addresses, whereas errors.As finds only the first.
+// hasState says whether err contains the given SQLSTATE. It looks at the errors of all addresses,
+// whereas errors.As finds only the first.
 func hasState(err error, state string) bool { return mentions(err, "(SQLSTATE "+state+")") }
 
 // settingNames turns the names in a condition's message into ones that also fit a relay without an

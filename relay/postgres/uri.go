@@ -59,24 +59,32 @@ func (c Config) loadUser() (_ *url.Userinfo, err error) {
 // unwrapURI removes the spaces and quotes that editors and .env files put around a URI.
 func unwrapURI(text string) string {
 	text = strings.TrimSpace(text)
-	if last := len(text) - 1; last > 0 && text[0] == text[last] && (text[0] == '"' || text[0] == '\'') {
+	last := len(text) - 1
+	startsWithQuote := strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "'")
+	if startsWithQuote && last > 0 && text[last] == text[0] {
 		return strings.TrimSpace(text[1:last])
 	}
 	return text
 }
 
-// readPart drops only the final line break: a password may begin or end with a space.
+// readPart reads the user name or the password from a file. It drops only the final line break: a
+// password may begin or end with a space.
 func readPart(detail, path string) (string, error) {
 	value, err := readFile(detail, detail, path, secret.TrimLineBreak)
 	if strings.ContainsRune(value, 0) {
-		return "", &problem.Problem{Code: problem.CredentialsInvalid, Details: []string{detail}, Err: fmt.Errorf("the %s contains a NUL byte: write it as UTF-8 text", detail)}
+		return "", &problem.Problem{
+			Code:    problem.CredentialsInvalid,
+			Details: []string{detail},
+			Err:     fmt.Errorf("the %s contains a NUL byte: write it as UTF-8 text", detail),
+		}
 	}
 	return value, err
 }
 
 // errURI replaces the driver's parse error, which may quote the password.
 var errURI = &problem.Problem{Code: problem.CredentialsInvalid, Err: errors.New(
-	"the connection URI is not of the form postgres://user:password@host:port/database with %40 for an @, %2F for a slash, %25 for a % and %20 for a space in user and password, and %40 for a parameter's @")}
+	"the connection URI is not of the form postgres://user:password@host:port/database " +
+		"with %40 for an @, %2F for a slash, %25 for a % and %20 for a space in user and password, and %40 for a parameter's @")}
 
 // readURI returns the driver's configuration and the TLS mode to connect with.
 func (c Config) readURI(uri string) (*pgx.ConnConfig, settings.TLSMode, error) {
@@ -85,7 +93,8 @@ func (c Config) readURI(uri string) (*pgx.ConnConfig, settings.TLSMode, error) {
 		return nil, "", err
 	}
 	if i := slices.IndexFunc(parameters, parameter.isSecret); i >= 0 {
-		return nil, "", refuseParameter(parameters[i].name, "remove it; the password belongs in postgres://user:password@host, and a private key must be unencrypted")
+		return nil, "", refuseParameter(parameters[i].name,
+			"remove it; the password belongs in postgres://user:password@host, and a private key must be unencrypted")
 	}
 	parsed, err := parseDriverParts(base, parameters)
 	if err != nil {
@@ -111,7 +120,8 @@ func splitURI(uri string) (base string, parameters []parameter, err error) {
 	if end := strings.IndexAny(rest, "@/"); end >= 0 && rest[end] == '@' && !passwordParameter.MatchString(rest[:end]) {
 		rest = rest[end+1:]
 	}
-	if scheme != "postgres" && scheme != "postgresql" || strings.ContainsFunc(uri, unicode.IsSpace) || strings.Contains(rest, "@") {
+	hasPostgresScheme := scheme == "postgres" || scheme == "postgresql"
+	if !hasPostgresScheme || strings.ContainsFunc(uri, unicode.IsSpace) || strings.Contains(rest, "@") {
 		return "", nil, errURI
 	}
 	_, query, hasQuery := strings.Cut(rest, "?")

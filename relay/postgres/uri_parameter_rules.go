@@ -37,7 +37,8 @@ var driverKeys = []string{
 	"min_protocol_version", "max_protocol_version",
 }
 
-// ignoredKeys tune what the relay decides itself. None of them affects security.
+// ignoredKeys are the URI parameters that are accepted and ignored, because the relay decides these
+// things itself. None of them affects security.
 var ignoredKeys = []string{
 	// The relay always sends TCP keepalives and has a deadline for every statement.
 	"keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout", "socket_timeout",
@@ -49,7 +50,8 @@ var ignoredKeys = []string{
 	// Pools, statement caches and text conversion of Prisma, asyncpg, Rails, Ecto, Doctrine and JDBC.
 	"statement_cache_size", "max_connection_lifetime", "max_idle_connection_lifetime", "prepared_statement_cache_size",
 	"pool", "pool_size", "checkout_timeout", "prepared_statements", "encoding", "charset", "serverVersion",
-	"ApplicationName", "connectTimeout", "loginTimeout", "socketTimeout", "tcpKeepAlive", "prepareThreshold", "reWriteBatchedInserts", "stringtype",
+	"ApplicationName", "connectTimeout", "loginTimeout", "socketTimeout", "tcpKeepAlive",
+	"prepareThreshold", "reWriteBatchedInserts", "stringtype",
 	"fallback_application_name", "TimeZone", "timezone", "sslcompression", "supa",
 }
 
@@ -82,7 +84,8 @@ func (c Config) parameterRemedy(p parameter, mode settings.TLSMode) string {
 		return unless(p.value == "disable" || p.value == "prefer", "write gssencmode=disable; the relay encrypts with TLS only")
 	case "pgbouncer":
 		if c.ByShard {
-			return unless(p.value == "false", "claims by shard need a session: use the direct URL, or remove the parameter if the pooler is in session mode")
+			return unless(p.value == "false",
+				"claims by shard need a session: use the direct URL, or remove the parameter if the pooler is in session mode")
 		}
 		return unless(p.value == "false" || c.Pooling == settings.PoolingTransaction,
 			"set database.pooling to Transaction, or remove the parameter if the pooler is in session mode")
@@ -98,7 +101,8 @@ func (c Config) strictestMode(parameters []parameter) (settings.TLSMode, error) 
 		// Every other sslmode permits verified TLS. This one contradicts it.
 		if p.name == "sslmode" && p.value == "disable" && c.TLS.Mode != settings.TLSDisable {
 			return "", &problem.Problem{Code: problem.TLSTooWeak, Err: fmt.Errorf(
-				"sslmode=disable in the connection URI contradicts database.tls.mode %s: remove sslmode, or set the mode to Disable", c.TLS.Mode)}
+				"sslmode=disable in the connection URI contradicts database.tls.mode %s: "+
+					"remove sslmode, or set the mode to Disable", c.TLS.Mode)}
 		}
 		if demanded := p.demandedMode(); strength(demanded) > strength(mode) {
 			mode = demanded

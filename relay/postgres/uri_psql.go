@@ -15,8 +15,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// psqlKeys choose the files that the driver reads. Only a URL from the user's own command line may
-// pass them on.
+// psqlKeys are the URI parameters that choose the files that the driver reads. Only a URL from the
+// user's own command line may pass them on.
 var psqlKeys = []string{"sslrootcert", "sslcert", "sslkey", "sslpassword", "sslcertmode", "passfile"}
 
 // driverName matches the schemes of JDBC, R2DBC, SQLAlchemy, Ecto and Django's PostGIS backend.
@@ -26,8 +26,9 @@ func withoutDriverName(url string) string {
 	return driverName.ReplaceAllLiteralString(url, "postgres://")
 }
 
-// parseAsPsql leaves TLS and missing parts to the driver, which follows libpq: sslmode is prefer by
-// default, and the PG variables, ~/.pgpass and ~/.postgresql apply.
+// parseAsPsql parses a URL as psql would. It leaves TLS and missing parts to the driver, which
+// follows libpq: sslmode is prefer by default, and the PG variables, ~/.pgpass and ~/.postgresql
+// apply.
 func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	base, parameters, err := splitURI(found.uri)
 	if err != nil {
@@ -45,10 +46,13 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	}
 	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), nil)
 	if cause := errors.Unwrap(err); cause != nil {
-		if _, fault := found.tls.Config(settings.TLSRequire); fault != nil { // The driver does not say what a file is.
+		if _, fault := found.tls.Config(settings.TLSRequire); fault != nil { // The driver does not say what is wrong with a file.
 			cause = fmt.Errorf("%w; %w", cause, secretProblem(fault))
 		}
-		return nil, &problem.Problem{Code: problem.CredentialsInvalid, Err: fmt.Errorf("the TLS parameters of the connection URI cannot be used: %w", cause)}
+		return nil, &problem.Problem{
+			Code: problem.CredentialsInvalid,
+			Err:  fmt.Errorf("the TLS parameters of the connection URI cannot be used: %w", cause),
+		}
 	}
 	if err != nil || !hasPlausibleNames(parsed) {
 		return nil, errURI
@@ -61,6 +65,7 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 func (c Config) psqlPairs(parameters []parameter, password string) (pairs []string, err error) {
 	for i, p := range parameters {
 		remedy := c.parameterRemedy(p, settings.TLSDisable)
+		choosesTLSMode := p.name == "sslmode" || (p.name == "ssl" && p.value == "true")
 		switch {
 		case p.name == "sslrootcert" && p.value != "system" && disablesTLS(parameters): // The driver would read the file nevertheless.
 		case slices.Contains(psqlKeys, p.name):
@@ -69,7 +74,7 @@ func (c Config) psqlPairs(parameters []parameter, password string) (pairs []stri
 			return nil, refuseParameter(p.printableName(i, password), remedy)
 		case slices.Contains(driverKeys, p.name) && !p.isValidForDriver():
 			return nil, refuseParameter(p.name, invalidValue)
-		case slices.Contains(driverKeys, p.name) || p.name == "sslmode" || p.name == "ssl" && p.value == "true":
+		case slices.Contains(driverKeys, p.name) || choosesTLSMode:
 			pairs = append(pairs, p.raw)
 		}
 	}

@@ -51,8 +51,8 @@ func (c *Checker) Apply(ctx context.Context, changes Changes) (Report, error) {
 	return c.CheckAll(ctx)
 }
 
-// AdminConfig adapts a relay's configuration for Apply: another role's URI, and time to build an
-// index.
+// AdminConfig adapts a relay's configuration for Apply. It connects with another role's URI, and
+// allows statements enough time to build an index.
 func AdminConfig(c postgres.Config, uriFile string) postgres.Config {
 	const aDay = 24 * time.Hour
 	c.URIFile, c.StatementTimeout, c.LockTimeout = uriFile, aDay, ddl.LockTimeout
@@ -109,7 +109,8 @@ type planner struct {
 
 func (p *planner) planAll(ctx context.Context) error {
 	p.note(p.facts.PlacementNotes...)
-	if payload := p.facts.Layout.Columns[p.facts.Mapping.Payload].Type; p.changes.Payload != "" && payload != "" && payload != p.changes.Payload {
+	payload := p.facts.Layout.Columns[p.facts.Mapping.Payload].Type
+	if p.changes.Payload != "" && payload != "" && payload != p.changes.Payload {
 		p.note("the table exists, so its payload stays " + payload)
 	}
 	if err := p.planFixes(ctx); err != nil {
@@ -127,7 +128,7 @@ func (p *planner) planAll(ctx context.Context) error {
 	return nil
 }
 
-// note skips an empty sentence.
+// note adds the sentences that are not empty to the plan's notes for the user.
 func (p *planner) note(sentences ...string) {
 	for _, sentence := range sentences {
 		if sentence != "" {
@@ -136,8 +137,8 @@ func (p *planner) note(sentences ...string) {
 	}
 }
 
-// planFixes takes the statements of the additive findings, and for claims by shard those for the
-// existing rows.
+// planFixes adds the statements of the additive findings to the plan. For claims by shard it also
+// adds those that deal with the existing rows.
 func (p *planner) planFixes(ctx context.Context) error {
 	var fixes []string
 	for _, f := range p.findings {
@@ -178,8 +179,8 @@ func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string
 		if choice != "" { // A flag that stays in a script must not skip a backlog.
 			p.note("--existing-rows has no effect: relays already serve the table, or the choice has been made")
 		}
-		// The user hears again what relays will publish if the indexes were made for other rows, as after
-		// a change of the filter.
+		// Indexes that were made for other rows suggest that the filter has changed, so tell the
+		// user again which rows relays will publish.
 		if slices.ContainsFunc(p.findings, func(found Finding) bool { return found.Code == problem.IndexDifferent }) {
 			return nil, p.noteRows(ctx, "")
 		}
@@ -191,7 +192,8 @@ func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string
 	if err := p.noteRows(ctx, choice); err != nil {
 		return nil, err
 	}
-	if choice == "" && (!hasFixes || f.Adoption.State != "" || len(f.UnmappedColumns()) == 0) {
+	needsCheckRecorded := hasFixes && f.Adoption.State == "" && len(f.UnmappedColumns()) > 0
+	if choice == "" && !needsCheckRecorded {
 		return nil, nil
 	}
 	statements, record := ddl.CreateOwnTable(f.Crashes()), ddl.RecordAdoption(f, cmp.Or(choice, facts.AdoptionChecked))
@@ -201,8 +203,8 @@ func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string
 	return append(statements, record), nil
 }
 
-// areRowsDecided is true if the user has chosen before, or if relays serve the table and no history
-// stops them.
+// areRowsDecided says whether it is already decided what becomes of the existing rows. That is so
+// if the user has chosen before, or if relays serve the table and the rule History finds nothing.
 func (p *planner) areRowsDecided(ctx context.Context) (bool, error) {
 	switch {
 	case p.facts.Adoption.IsChosen():
@@ -222,7 +224,8 @@ func (p *planner) noteRows(ctx context.Context, choice string) error {
 	return err
 }
 
-// planAuditColumn has no finding: only a discard needs the column, and it names the fix itself.
+// planAuditColumn adds the column discarded_row to an audit table that lacks it. No rule reports
+// this column, because only a discard needs it, and the discard's error names the fix.
 func (p *planner) planAuditColumn() {
 	switch audit := p.facts.Audit(); {
 	case !audit.Exists || audit.KeepsRows:
@@ -234,8 +237,8 @@ func (p *planner) planAuditColumn() {
 	}
 }
 
-// planGrants omits the grants to the connected role: it has the privileges as the owner, or else
-// cannot give them.
+// planGrants adds the grants for the relays' role to the plan. It adds none if that is the
+// connected role, which either has the privileges as the owner or cannot grant them.
 func (p *planner) planGrants(ctx context.Context) error {
 	role, layout := p.changes.Role, p.facts.Layout
 	if role == "" || role == p.facts.Server.Role {
@@ -259,12 +262,13 @@ func (p *planner) planGrants(ctx context.Context) error {
 	return err
 }
 
-// planDestinations creates the table for every fleet, because the owner's settings need not say
-// whether the fleet is protected.
+// planDestinations adds the table of destinations and its grant to the plan. It does so for every
+// fleet, because the owner's settings need not say whether the fleet protects its destination.
 func (p *planner) planDestinations() {
 	table, role := p.facts.Destinations, p.changes.Role
 	if !table.Exists && !table.MayCreate {
-		p.note("role " + sqlstore.Quoted(p.facts.Server.Role) + " may not create " + table.SQL() + ", so no fleet can protect the outbox's destination")
+		p.note("role " + sqlstore.Quoted(p.facts.Server.Role) + " may not create " + table.SQL() +
+			", so no fleet can protect the outbox's destination")
 		return
 	}
 	p.Statements = append(p.Statements, ddl.CreateOwnTable(table.OwnTable)...)
@@ -281,7 +285,8 @@ func (p *planner) planDestinations() {
 func (p *planner) planWakeTrigger(ctx context.Context) (err error) {
 	const leftOut = "the trigger relayfleet_wake is left out, so relays will poll: "
 	f := p.facts
-	if !f.Use.NeedsWakeTrigger() || f.Exists() && p.changes.KeepTriggers {
+	keepsTriggers := f.Exists() && p.changes.KeepTriggers
+	if !f.Use.NeedsWakeTrigger() || keepsTriggers {
 		return nil
 	}
 	if !f.Exists() { // The check has read the trigger only of a table that exists.
@@ -292,7 +297,7 @@ func (p *planner) planWakeTrigger(ctx context.Context) (err error) {
 	}
 	switch trigger := f.WakeTrigger; {
 	case trigger.Exists && !trigger.Outdated:
-	case f.Exists() && trigger.PreparedTransactions: // A silent trigger is not worth a lock.
+	case f.Exists() && trigger.PreparedTransactions: // The trigger would never notify, so do not lock the table for it.
 	case len(f.DeniedFunctions) == 0 && trigger.MayCreate:
 		p.WakeTrigger = ddl.WakeTrigger(f.Table)
 		p.Statements = append(p.Statements, p.WakeTrigger)

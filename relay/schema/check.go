@@ -18,26 +18,27 @@ import (
 // checkTimeout limits one run of all checks.
 const checkTimeout = 30 * time.Second
 
-// oldSnapshotAge is the age at which a snapshot is reported. The low watermark keeps claims fast,
-// but table and indexes grow.
+// oldSnapshotAge is the age at which a snapshot is reported. An old snapshot makes the table and
+// its indexes grow, although the low watermark keeps claims fast.
 var oldSnapshotAge = rules.SnapshotAge{Transactions: 100_000, Seconds: 300}
 
-// Checker checks one table. It remembers the few things that a check must know of the checks before
-// it.
+// Checker checks one table. It remembers some results of each check, because later checks depend on
+// them.
 type Checker struct {
 	db     *postgres.DB
 	outbox facts.Outbox
 	// hasReadSequence says that an earlier check could read the table's sequence.
 	hasReadSequence atomic.Bool
-	// monitorBlocks says that Monitor has a blocking finding, which the blocking rules alone may miss.
+	// monitorBlocks says that Monitor has found a blocking problem. Check then runs all rules,
+	// because the essential ones alone may miss it.
 	monitorBlocks atomic.Bool
-	// latestOwnTables are the own tables that the latest check has found, or nil.
+	// latestOwnTables are the relayfleet_* tables that the latest check has found, or nil.
 	latestOwnTables atomic.Pointer[map[string]facts.OwnTable]
 	// latestCounters are the row counters of the latest full check, or nil.
 	latestCounters atomic.Pointer[reading]
 }
 
-// reading is the table's row counters at one check.
+// reading is a snapshot of the table's row counters, taken by one check.
 type reading struct {
 	facts.Counters
 	at time.Time
@@ -45,13 +46,12 @@ type reading struct {
 	restartedAt time.Time
 }
 
-// statisticsDelay is the longest time for which PostgreSQL lets a session keep its statistics to
-// itself.
+// statisticsDelay is the longest time that a PostgreSQL session takes to report its statistics.
 const statisticsDelay = time.Minute
 
-// swapCounters returns the counters of the previous check, or nil if they cannot be compared. A new
-// index has not counted the claims of the old one, while the table's counters have the deletes of
-// those claims, or are about to get them.
+// swapCounters stores this check's counters, and returns those of the previous check. It returns
+// nil shortly after the statistics have restarted: a rebuilt index has lost the count of earlier
+// claims, while the table still counts their deletes, so rows would seem to vanish unclaimed.
 func (c *Checker) swapCounters(counters facts.Counters) *facts.Counters {
 	now, last := reading{Counters: counters, at: time.Now()}, c.latestCounters.Load()
 	switch {
@@ -95,8 +95,8 @@ func (c *Checker) Check(ctx context.Context) error {
 	return checkError(err)
 }
 
-// Monitor is CheckAll for a running relay. Check fails for as long as a blocking finding of it
-// lasts.
+// Monitor runs all rules for a running relay. If it finds a blocking problem, Check also fails
+// until that problem is fixed.
 func (c *Checker) Monitor(ctx context.Context) (Report, error) {
 	found, err := c.run(ctx, facts.Caller{IsRelay: true}, c.checkAll)
 	if err == nil {
@@ -175,7 +175,7 @@ func (c *Checker) checkAll(ctx context.Context, r *run) {
 	c.checkTheRest(ctx, r)
 }
 
-// checkEssentials has the only rules that a relay waits for before it claims.
+// checkEssentials runs the rules that must pass before a relay starts to claim.
 func (c *Checker) checkEssentials(ctx context.Context, r *run) {
 	r.read(ctx, facts.ReadServer)
 	r.judge(rules.ReadOnlyServer, rules.AsynchronousCommit)
@@ -237,8 +237,8 @@ func checkDefinitionInRows(ctx context.Context, r *run) {
 	r.ask(ctx, rules.StatusConstraints)
 }
 
-// checkTheRest follows checkEssentials, while relays already claim. Its rules warn; only
-// PublishedRow and ConnectionLimit can block.
+// checkTheRest runs the rules that follow checkEssentials, which a relay does not wait for. Most of
+// them only warn; PublishedRow and ConnectionLimit can block.
 func (c *Checker) checkTheRest(ctx context.Context, r *run) {
 	if r.facts.Use.ProtectsDestination || r.facts.Caller.IsOwner {
 		r.read(ctx, facts.ReadDestinations)
@@ -270,7 +270,8 @@ func (c *Checker) checkTheRest(ctx context.Context, r *run) {
 	}
 }
 
-// checkConstraintsAndIndexes needs columns whose types will stay.
+// checkConstraintsAndIndexes runs the rules about constraints, sequences and indexes. Call it only
+// if no fix will change the types of the columns.
 func checkConstraintsAndIndexes(ctx context.Context, r *run) {
 	inRows := !r.facts.Mapping.ByShard()
 	r.ask(ctx, rules.PublishedRow(r.findings), rules.NullableColumns)
@@ -367,17 +368,23 @@ func (r *run) ask(ctx context.Context, chosen ...rules.Query) {
 	}
 }
 
-// hasEnded is true after an error, and for a waiting relay also after a blocking finding. It is
-// also true for a table of another preset, because the fixes of further findings would alter that
-// table for the wrong one.
+// hasEnded says whether the remaining steps are skipped. A check ends at an error, and that of a
+// waiting relay also at a blocking finding. It also ends if the table belongs to another preset,
+// because further fixes would alter the table for the wrong preset.
 func (r *run) hasEnded() bool {
-	return r.err != nil || r.facts.Caller.IsWaiting && r.isBlocked() ||
-		slices.ContainsFunc(r.findings, func(f Finding) bool { return f.Code == problem.PresetMismatch })
+	if r.err != nil {
+		return true
+	}
+	if r.facts.Caller.IsWaiting && r.isBlocked() {
+		return true
+	}
+	return slices.ContainsFunc(r.findings, func(f Finding) bool { return f.Code == problem.PresetMismatch })
 }
 
 func (r *run) isBlocked() bool { return Blocks(r.findings) != nil }
 
-// hasFinalColumns is false while the fix of a finding would change the definitions of the indexes.
+// hasFinalColumns says whether the mapped columns can stay as they are. Otherwise the fix of a
+// finding would change the definitions of the indexes.
 func (r *run) hasFinalColumns() bool {
 	changesColumns := []problem.Code{problem.ColumnsMistyped, problem.ColumnsUnwritable, problem.StatusNotAllowed, problem.IDNotUnique}
 	return r.facts.AllUsable() && !slices.ContainsFunc(r.findings, func(f Finding) bool {

@@ -12,11 +12,12 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// WithDestination adds a finding to the report if the table's record refuses the topics of the
-// settings. It asks no broker, so it cannot judge the cluster. Only commands call it: a relay meets
-// the record when it takes the table.
+// WithDestination adds a finding to the report if the table's recorded destination does not allow
+// the topics of the settings. It contacts no broker, so it cannot compare the cluster. Only
+// commands call it, because a relay checks the destination when it takes ownership of the table.
 func (c *Checker) WithDestination(ctx context.Context, r Report, s settings.Settings) (Report, error) {
-	if s.Topic == "" && (s.TopicFrom == settings.TopicFrom{} || len(s.Kafka.BootstrapServers) == 0) {
+	hasDestinationPerRow := s.TopicFrom != settings.TopicFrom{} && len(s.Kafka.BootstrapServers) > 0
+	if s.Topic == "" && !hasDestinationPerRow {
 		return r, nil // The command was not told where events go.
 	}
 	related, _, err := ownership.RelatedTables(ctx, c.db.Pool(), c.outbox.Table)

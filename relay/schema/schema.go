@@ -158,7 +158,8 @@ func (c *Checker) AllStatements(ctx context.Context, batchSize int, channel stri
 	}
 	all := c.outbox.StoreSQL().Statements(layout, batchSize)
 	for _, s := range slices.Concat(
-		c.db.Statements(channel), outbox.Statements(), ownership.Statements(), destination.Statements(), wakeup.Statements(), ratelimit.Statements(),
+		c.db.Statements(channel), outbox.Statements(), ownership.Statements(), destination.Statements(),
+		wakeup.Statements(), ratelimit.Statements(),
 		Statements(c.outbox.Store(), layout),
 	) {
 		all = append(all, sqlstore.Statement{Statement: s})

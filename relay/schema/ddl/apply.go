@@ -40,13 +40,14 @@ func Lock(ctx context.Context, conn *pgx.Conn) error {
 	}
 }
 
-// Plan is all that schema apply does.
+// Plan holds the statements that schema apply runs, and the notes and warnings that it shows first.
 type Plan struct {
 	// Notes are told to the user before the first statement runs.
 	Notes, Statements []string
 	// Publications include tables or columns that the statements add.
 	Publications []report.Publication
-	// WakeTrigger is the last of Statements, if it creates the trigger. The table serves without it.
+	// WakeTrigger is the statement that creates the wake-up trigger, or empty. It is also the last
+	// of Statements, and may fail, because relays work without the trigger.
 	WakeTrigger string
 }
 
@@ -105,8 +106,9 @@ func execute(ctx context.Context, conn *pgx.Conn, statement string, lockTimeout 
 	return err
 }
 
-// addWakeTrigger tries briefly and often, because writers queue behind it. A long writer must not
-// fail a deployment that runs schema apply, so a refusal is only a note.
+// addWakeTrigger creates the wake-up trigger. It tries several times with a short lock timeout,
+// because writers queue behind the waiting DDL. If the server refuses, the user only gets a note,
+// so that a long transaction does not fail a deployment.
 func addWakeTrigger(ctx context.Context, conn *pgx.Conn, statement string, changes Changes) error {
 	const tries, lockTimeout, pause = 8, 100 * time.Millisecond, 200 * time.Millisecond
 	for try := 1; ; try++ {
@@ -116,15 +118,17 @@ func addWakeTrigger(ctx context.Context, conn *pgx.Conn, statement string, chang
 			return err
 		}
 		if !postgres.IsLockTimeout(err) || try == tries {
-			changes.note("the trigger relayfleet_wake is not added or updated, and without one relays poll: " + refused.Message + "; run schema apply again")
+			changes.note("the trigger relayfleet_wake is not added or updated, and without one relays poll: " +
+				refused.Message + "; run schema apply again")
 			return nil
 		}
 		time.Sleep(pause)
 	}
 }
 
-// disableTruncation takes the lock of VACUUM, so writers go on while it waits. The table serves
-// without the option, so a long VACUUM or another owner must not fail a deployment.
+// disableTruncation runs the statement that turns vacuum_truncate off. It takes the same lock as
+// VACUUM, so writers go on while it waits. Relays work without the option, so if a long VACUUM or a
+// missing privilege prevents it, the user only gets a note.
 func disableTruncation(ctx context.Context, conn *pgx.Conn, statement string, changes Changes) error {
 	err := execute(ctx, conn, statement, LockTimeout)
 	refused, ok := errors.AsType[*pgconn.PgError](err)
@@ -135,7 +139,7 @@ func disableTruncation(ctx context.Context, conn *pgx.Conn, statement string, ch
 	return nil
 }
 
-// firstLine names a statement in an error. It skips the comments that precede the statement.
+// firstLine returns the first line of a statement that is not a comment, for an error message.
 func firstLine(statement string) string {
 	var lines []string
 	for line := range strings.Lines(statement) {
@@ -155,9 +159,9 @@ func RecordAdoption(f facts.Facts, state string) string {
 	return templates.Render("record_adoption", adoptionFragments(f, literal(state)))
 }
 
-// RecordServed spares a table with a backlog the search for markers when its relays start again. It
-// also brings the record up to date with the table's oid and name, since each finds the record when
-// the other has changed.
+// RecordServed records that a relay has accepted the table, so that after a restart a backlog is
+// not mistaken for rows that were published before. It also updates the table's oid and name in the
+// record, since each finds the record when the other has changed.
 func RecordServed(ctx context.Context, db *facts.Session, f facts.Facts) error {
 	state := facts.AdoptionServed
 	if f.Adoption.IsChosen() {
@@ -171,7 +175,7 @@ func RecordServed(ctx context.Context, db *facts.Session, f facts.Facts) error {
 	if f.Adoption.HasOtherName {
 		batch.Queue(templates.Render("record_new_name", adoptionFragments(f, literal(state))))
 	}
-	if err := db.Flush(ctx, batch); !facts.IsExpressionError(err) { // A crash table that refuses the record still serves.
+	if err := db.Flush(ctx, batch); !facts.IsExpressionError(err) { // Relays still work if the crash table refuses the record.
 		return err
 	}
 	return nil
@@ -179,7 +183,9 @@ func RecordServed(ctx context.Context, db *facts.Session, f facts.Facts) error {
 
 func adoptionFragments(f facts.Facts, state string) facts.Fragments {
 	return facts.Fragments{
-		"CrashTable": f.Layout.OwnSchemas.Table(f.Table, sqlstore.CrashTableName).SQL(), "TableName": literal(f.Table.SQL()), "State": state,
+		"CrashTable": f.Layout.OwnSchemas.Table(f.Table, sqlstore.CrashTableName).SQL(),
+		"TableName":  literal(f.Table.SQL()),
+		"State":      state,
 	}
 }
 

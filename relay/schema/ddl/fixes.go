@@ -60,14 +60,16 @@ func CreateOwnTable(table facts.OwnTable) (statements []string) {
 func AddColumns(f facts.Facts, names ...string) (statements []string) {
 	for _, name := range names {
 		if c, ok := f.Planned[name]; ok && name != f.Mapping.Sequence {
-			statements = append(statements, fmt.Sprintf("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s %s;", f.Relation.Root, quoted(name), c.Definition()))
+			add := fmt.Sprintf("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s %s;", f.Relation.Root, quoted(name), c.Definition())
+			statements = append(statements, add)
 		}
 	}
 	return statements
 }
 
-// AddNumber adds and fills the column that orders events, and returns the name of its new sequence.
-// An identity column would rewrite the table.
+// AddNumber returns the statements that add and fill the column that orders events, and the name of
+// its new sequence. It uses a plain sequence, because adding an identity column would rewrite the
+// table.
 func AddNumber(ctx context.Context, db *facts.Session, f facts.Facts) (statements []string, sequence string, _ error) {
 	names := namer{db: db, f: f}
 	name, err := names.free(ctx, f.Table.Schema, sqlstore.ObjectName(f.Table.Name+"_"+f.Mapping.Sequence, "_seq"))
@@ -128,8 +130,8 @@ func Renumber(f facts.Facts, all bool) string {
 	})
 }
 
-// MarkPublished marks the rows that claims by shard would publish and that meet a condition, which
-// may be empty.
+// MarkPublished returns an UPDATE that marks rows as published. It covers the rows that claims by
+// shard would publish and that meet the condition, which may be empty.
 func MarkPublished(f facts.Facts, condition string) string {
 	m, shape := f.Mapping, f.Layout.Columns
 	notFailed := ""
@@ -208,12 +210,15 @@ type namer struct {
 	chosen []outbox.Table
 }
 
-// free numbers a name that is taken, as by an index of a renamed table.
+// free returns the wanted name, with a number appended if the name is taken, for example by an
+// index of a renamed table. The name of an invalid index counts as free.
 func (n *namer) free(ctx context.Context, schema, wanted string) (outbox.Table, error) {
 	name := outbox.Table{Schema: schema, Name: wanted}
 	for number := 1; ; number++ {
 		holder, err := facts.LookUpName(ctx, n.db, name)
-		if err != nil || (holder.Kind == "" || isInvalidIndex(n.f, name)) && !slices.Contains(n.chosen, name) {
+		isFreeInCatalog := holder.Kind == "" || isInvalidIndex(n.f, name)
+		isFree := isFreeInCatalog && !slices.Contains(n.chosen, name)
+		if err != nil || isFree {
 			n.chosen = append(n.chosen, name)
 			return name, err
 		}
@@ -222,5 +227,6 @@ func (n *namer) free(ctx context.Context, schema, wanted string) (outbox.Table, 
 }
 
 func isInvalidIndex(f facts.Facts, name outbox.Table) bool {
-	return name.Schema == f.Table.Schema && slices.ContainsFunc(f.Indexes, func(i facts.Index) bool { return i.Name == name.Name && !i.Valid })
+	return name.Schema == f.Table.Schema &&
+		slices.ContainsFunc(f.Indexes, func(i facts.Index) bool { return i.Name == name.Name && !i.Valid })
 }

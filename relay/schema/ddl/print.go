@@ -29,14 +29,16 @@ type Changes struct {
 	Role string
 	// WithoutConstraints skips constraints, for a table whose current poller would violate them.
 	WithoutConstraints bool
-	// KeepTriggers gives the wake-up trigger only to a table that is created.
+	// KeepTriggers leaves the triggers of an existing table unchanged. Only a new table then gets
+	// the wake-up trigger.
 	KeepTriggers bool
 	// Show is called with each statement before it runs.
 	Show func(statement string)
 	// Note, if set, is told before any change what the user should know: which rows relays will
 	// publish, or that an option has no effect. It is also told why the wake-up trigger is left out.
 	Note func(sentence string)
-	// Warn, if set, is told before any change of each publication whose subscribers need that change.
+	// Warn, if set, is called before any change, once for each publication whose subscribers need
+	// the same DDL.
 	Warn func(report.Publication)
 	// Payload is the type of the payload in a table that is created: json, jsonb, text or bytea.
 	// Unset: the preset's.
@@ -143,7 +145,8 @@ func createAll(indexes []sqlstore.Index) string {
 	return text.String()
 }
 
-// presetUse adds the defaults of a preset, and refuses a use that its way of claiming lacks.
+// presetUse adds a preset's defaults to use. It fails if use asks for a feature that the preset
+// does not support.
 func presetUse(preset string, m outbox.Mapping, use facts.Use) (facts.Use, error) {
 	switch {
 	case m.ByShard() && use.Order.ByPriority:
@@ -151,7 +154,8 @@ func presetUse(preset string, m outbox.Mapping, use facts.Use) (facts.Use, error
 	case m.ByShard():
 		use.Order.ByKey, use.Retention = true, cmp.Or(use.Retention, &sqlstore.Retention{})
 	case use.ExactlyOnce:
-		return use, fmt.Errorf("delivery ExactlyOnce needs claims by shard, and preset %s keeps its claims in rows: use preset Queue", preset)
+		return use, fmt.Errorf("delivery ExactlyOnce needs claims by shard, and preset %s keeps its claims in rows: "+
+			"use preset Queue", preset)
 	}
 	return use, nil
 }
@@ -182,17 +186,19 @@ func createTable(o facts.Outbox, payload string, sequence outbox.Table) string {
 		identity += " (SEQUENCE NAME " + sequence.SQL() + ")"
 	}
 	var text strings.Builder
-	text.WriteString(renderFile(strings.ToLower(o.Use.Preset)+".sql", facts.Fragments{"Table": o.Table.SQL(), "Payload": payload, "Identity": identity}))
+	values := facts.Fragments{"Table": o.Table.SQL(), "Payload": payload, "Identity": identity}
+	text.WriteString(renderFile(strings.ToLower(o.Use.Preset)+".sql", values))
 	for _, name := range o.FurtherColumns() { // A preset's table may have a column that its mapping lacks, as Debezium's has "type".
 		fmt.Fprintf(&text, "ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s text;\n", o.Table.SQL(), quoted(name))
 	}
 	return text.String() + TuneAutovacuum(o.Table) + "\n" + DisableTruncation(o.Table) + "\n"
 }
 
-// TuneAutovacuum sets the values that kept claims fast and the queue index small over minutes at
-// 5,000 events per second.
+// TuneAutovacuum returns the statement that makes autovacuum run often on the table. These values
+// kept claims fast and the queue index small over minutes at 5,000 events per second.
 func TuneAutovacuum(table outbox.Table) string {
-	return "ALTER TABLE " + table.SQL() + " SET (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000, autovacuum_vacuum_cost_delay = 0);"
+	return "ALTER TABLE " + table.SQL() +
+		" SET (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000, autovacuum_vacuum_cost_delay = 0);"
 }
 
 // DisableTruncation keeps autovacuum from cutting off a table's empty pages. It does that under an
@@ -210,7 +216,8 @@ func readsIdentity(o facts.Outbox) bool {
 	return o.Use.Order.ByKey && o.Use.Preset != string(settings.PresetToken)
 }
 
-// identitySequence is the default name of that sequence.
+// identitySequence returns the default name of the sequence behind the identity column of a
+// preset's table.
 func identitySequence(o facts.Outbox) outbox.Table {
 	return outbox.Table{Schema: o.Table.Schema, Name: sqlstore.ObjectName(o.Table.Name, identitySuffix(o))}
 }
@@ -219,7 +226,7 @@ func identitySuffix(o facts.Outbox) string { return "_" + o.Mapping.Order() + "_
 
 const createOwnSchema = `CREATE SCHEMA IF NOT EXISTS "` + outbox.OwnSchema + "\";\n"
 
-// OwnTable creates the own table that has this name.
+// OwnTable returns the DDL of a relayfleet_* table. The table's name selects the template.
 func OwnTable(table outbox.Table) string {
 	values := facts.Fragments{"Table": table.SQL(), "OwnSchema": ""}
 	if table.Schema == outbox.OwnSchema {
@@ -228,8 +235,9 @@ func OwnTable(table outbox.Table) string {
 	return renderFile(strings.TrimPrefix(table.Name, "relayfleet_")+".sql", values)
 }
 
-// WakeTrigger creates the trigger, or replaces that of an earlier version. It needs no function of
-// ours, which pg_dump --table would leave out.
+// WakeTrigger returns the DDL that creates the wake-up trigger, or replaces that of an earlier
+// version. The trigger calls only built-in functions, because pg_dump --table would leave out a
+// function of ours.
 func WakeTrigger(table outbox.Table) string {
 	return renderFile("wake.sql", facts.Fragments{"Table": table.SQL(), "TableName": literal(table.SQL())})
 }
@@ -251,7 +259,8 @@ func GrantTable(o facts.Outbox, role string) string {
 	comment := "-- The relay's role reads rows and updates the claim columns. It cannot insert, delete or alter an event. It also needs\n" +
 		"-- CONNECT on the database, which PUBLIC has by default.\n"
 	if o.Mapping.ByShard() {
-		comment = "-- The relay's role cannot insert or alter an event. It also needs CONNECT on the database, which PUBLIC has by default.\n"
+		comment = "-- The relay's role cannot insert or alter an event. " +
+			"It also needs CONNECT on the database, which PUBLIC has by default.\n"
 	}
 	var columns []string
 	for _, column := range outbox.WrittenColumns(o.Mapping) {
@@ -316,7 +325,7 @@ func doBlock(name string, values facts.Fragments) string {
 	return "DO " + tag + "\n" + body + tag + ";"
 }
 
-// Distinct keeps the first of equal texts.
+// Distinct returns texts without duplicates, in their original order.
 func Distinct(texts []string) (kept []string) {
 	for _, text := range texts {
 		if !slices.Contains(kept, text) {

@@ -5,8 +5,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-// Claims by shard publish every row that they find, including the history of a previous publisher.
-// Shard -1 of the crash table records how far a table's adoption has come, as one of these states.
+// These states say how far relays have come in adopting an existing table. They matter because
+// claims by shard publish every row that they find, including the history of a previous publisher.
+// The crash table stores the state under shard -1.
 const (
 	// AdoptionChecked says that Apply has prepared the table and found no column that might mark rows.
 	AdoptionChecked = "checked"
@@ -17,33 +18,43 @@ const (
 	SkipRows    = "skip"
 )
 
-// Adoption is a row of check_adoption.sql.
+// Adoption is the stored record of how far relays have adopted the table. It is a row of
+// check_adoption.sql.
 type Adoption struct {
 	State      string
 	HasBatches bool
-	// The record lacks the table's oid after a restore, and has another name after a rename.
+	// HasThisOID is false after the table was restored, and HasOtherName is true after it was
+	// renamed.
 	HasThisOID, HasOtherName bool
 }
 
 // IsChosen says whether the user has decided about the existing rows.
 func (a Adoption) IsChosen() bool { return a.State == PublishRows || a.State == SkipRows }
 
-// IsServed says whether relays have served the table by shard. It also knows relays that record no
-// adoption: each sample of the backlog scans the index of retries once per shard.
+// IsServed says whether relays have served the table by shard.
 func (f Facts) IsServed() bool {
-	return f.Adoption.State == AdoptionServed || f.Adoption.HasBatches || f.Adoption.State == "" && relayIndex(f, "due").Scans >= shards.Count
+	if f.Adoption.State == AdoptionServed || f.Adoption.HasBatches {
+		return true
+	}
+	// Relays that record no adoption still show in the statistics: each sample of the backlog
+	// scans the index of retries once per shard.
+	return f.Adoption.State == "" && relayIndex(f, "due").Scans >= shards.Count
 }
 
-// IsUnused says whether no relay is known to have seen the table. The checks must then leave the
-// counter of IsServed alone.
+// IsUnused says whether no relay is known to have seen the table. Checks must then not scan the
+// index of retries, because IsServed would take those scans for a relay's.
 func (f Facts) IsUnused() bool {
 	return f.Adoption.State == "" && !f.IsServed() && !f.IsOfEarlierVersion()
 }
 
-// IsOfEarlierVersion covers a fleet that has left no trace, as after a restore. An upgrade must not
-// stop it.
+// IsOfEarlierVersion says whether the table was set up by a version that recorded no adoption. Its
+// fleet may have left no other trace, as after a restore, and an upgrade must not stop it.
 func (f Facts) IsOfEarlierVersion() bool {
-	return f.Crashes().Exists && !f.Crashes().RecordsAdoption && f.Adoption.State == "" && (f.Caller.IsRelay || relayIndex(f, "shards").Valid)
+	hasOldCrashTable := f.Crashes().Exists && !f.Crashes().RecordsAdoption
+	if !hasOldCrashTable || f.Adoption.State != "" {
+		return false
+	}
+	return f.Caller.IsRelay || relayIndex(f, "shards").Valid
 }
 
 // relayIndex returns the index that has the default name for a suffix, or the zero value.
@@ -51,9 +62,9 @@ func relayIndex(f Facts, suffix string) Index {
 	return f.IndexByDefaultName(sqlstore.IndexName(f.Table, suffix))
 }
 
-// SentWords and DoneWords say in a column's name that a row is published; the former are the more
-// telling. Both are alternatives of a regular expression. The schema check and schema suggest share
-// them. A further word can block a table that relays have not served yet.
+// SentWords and DoneWords are regular expressions for the words in a column's name that suggest it
+// marks published rows. SentWords are the stronger sign. The schema check and schema suggest share
+// them, so adding a word can block a table that relays have not served yet.
 const (
 	SentWords = `sent|published|dispatched|relayed|forwarded|produced|emitted|exported`
 	DoneWords = `processed|delivered|completed|completion|handled|done|finished|synced|acked|acknowledged|consumed`

@@ -19,7 +19,8 @@ import (
 // Definition describes the table as it will be when Apply has added the missing columns. One check
 // therefore shows all findings, and Apply knows all its statements before it changes anything.
 type Definition struct {
-	// Layout and Columns include the planned columns. ReadOwnTables has read Layout.OwnTables.
+	// Layout and Columns describe the existing and the planned columns. Layout.OwnTables is filled
+	// earlier, by ReadOwnTables.
 	Layout  sqlstore.Layout
 	Columns []Column
 	// Planned are the missing columns that Apply would add, by name.
@@ -121,8 +122,8 @@ func StoreLayout(ctx context.Context, db *Session, o Outbox) (sqlstore.Layout, e
 	return sqlstore.Config(o.Store()).ReadLayout(ctx, db.reader)
 }
 
-// readOrder asks the store about the sequence and the indexes by key, with a mapping of only the
-// columns that fit.
+// readOrder reads the sequence that orders events, and whether the indexes are on the key itself
+// instead of its hash. If the mapping does not fit the table, it uses only the columns that do.
 func readOrder(ctx context.Context, db *Session, f Facts) (_ sqlstore.Sequence, plainKeys bool, _ error) {
 	config, m := sqlstore.Config(f.Store()), f.Mapping
 	if len(f.Problems) > 0 {
@@ -138,7 +139,8 @@ func readOrder(ctx context.Context, db *Session, f Facts) (_ sqlstore.Sequence, 
 	return layout.Sequence, layout.PlainKeys, err
 }
 
-// WithoutReplicaIdentity covers the outbox or an own table, and its partitions.
+// WithoutReplicaIdentity returns the table or those of its partitions that are in a publication and
+// lack a replica identity.
 func WithoutReplicaIdentity(ctx context.Context, db *Session, table uint32) ([]PublishedTable, error) {
 	return QueryRows[PublishedTable](ctx, db, templates.Render("check_replica_identity", nil), pgx.StrictNamedArgs{"table_oid": table})
 }
@@ -182,7 +184,8 @@ func typeKeeps(ctx context.Context, db *Session, typeName, value string) (bool, 
 	return db.QueryBool(ctx, templates.Render("check_status_type", Fragments{"Value": literal(value), "Type": typeName}))
 }
 
-// isRefusedValue excludes a missing privilege, whose error names the type's schema.
+// isRefusedValue says whether a cast has failed because of its value, and not because the role may
+// not use the type's schema.
 func isRefusedValue(err error) bool {
 	return IsExpressionError(err) && postgres.Classify(err).Code != problem.PermissionDenied
 }
@@ -198,10 +201,21 @@ const timestamptz = "timestamp with time zone"
 
 // AddableColumns are the columns that Apply can add, by their role in the mapping.
 var AddableColumns = map[string]NewColumn{
-	"sequence": {kind: "bigint"}, "topic": {kind: "text"}, "key": {kind: "text"}, "headers": {"jsonb", "'{}'"}, "content_type": {kind: "text"},
-	"priority": {"smallint", "0"}, "generation": {"bigint", "0"}, "claim_token": {kind: "uuid"}, "attempts": {"integer", "0"},
-	"lease_until": {kind: timestamptz}, "next_attempt_at": {timestamptz, "statement_timestamp()"}, "created_at": {timestamptz, "statement_timestamp()"},
-	"sent_at": {kind: timestamptz}, "failed_at": {kind: timestamptz}, "last_error": {kind: "text"},
+	"sequence":        {kind: "bigint"},
+	"topic":           {kind: "text"},
+	"key":             {kind: "text"},
+	"headers":         {"jsonb", "'{}'"},
+	"content_type":    {kind: "text"},
+	"priority":        {"smallint", "0"},
+	"generation":      {"bigint", "0"},
+	"claim_token":     {kind: "uuid"},
+	"attempts":        {"integer", "0"},
+	"lease_until":     {kind: timestamptz},
+	"next_attempt_at": {timestamptz, "statement_timestamp()"},
+	"created_at":      {timestamptz, "statement_timestamp()"},
+	"sent_at":         {kind: timestamptz},
+	"failed_at":       {kind: timestamptz},
+	"last_error":      {kind: "text"},
 }
 
 // Definition returns what follows the column's name in ADD COLUMN.
@@ -222,7 +236,7 @@ func WithPlannedColumns(f Facts) Facts {
 		c, isAddable := AddableColumns[mapped.Role]
 		switch {
 		case f.HasColumn(mapped.Column):
-		case !isAddable || mapped.Role == "sequence" && !f.CanAddNumber():
+		case !isAddable || (mapped.Role == "sequence" && !f.CanAddNumber()):
 			needsContent = append(needsContent, mapped.Column)
 		case m.ByShard() && slices.Contains(outbox.WrittenColumns(m), mapped.Column): // A new row must have NULL in a state column.
 			planned[mapped.Column] = NewColumn{kind: c.kind}
@@ -234,7 +248,13 @@ func WithPlannedColumns(f Facts) Facts {
 	f.Planned, f.Layout.Columns, f.Columns = planned, maps.Clone(f.Layout.Columns), slices.Clone(f.Columns)
 	for _, name := range slices.Sorted(maps.Keys(planned)) {
 		c := planned[name]
-		f.Layout.Columns[name] = outbox.Column{Type: c.kind, Base: c.kind, NotNull: c.value != "" || name == m.Sequence, Readable: true, Writable: true}
+		f.Layout.Columns[name] = outbox.Column{
+			Type:     c.kind,
+			Base:     c.kind,
+			NotNull:  c.value != "" || name == m.Sequence,
+			Readable: true,
+			Writable: true,
+		}
 		f.Columns = append(f.Columns, Column{Name: name, Type: c.kind, Default: c.value})
 	}
 	return f
@@ -246,7 +266,7 @@ func (f Facts) IsPlanned(name string) bool {
 	return planned
 }
 
-// HasColumn is false for a planned column.
+// HasColumn says whether the table has the column now. A planned column does not count.
 func (f Facts) HasColumn(name string) bool {
 	_, exists := f.Layout.Columns[name]
 	return exists && !f.IsPlanned(name)
@@ -263,15 +283,20 @@ func (f Facts) Column(name string) Column {
 }
 
 // Usable says whether a check can use the columns: they exist or are planned, are readable and have
-// a type that serves. An empty name passes.
+// a supported type. An empty name passes.
 func (f Facts) Usable(names ...string) bool {
 	for _, name := range names {
-		if name != "" && (!f.Layout.Columns[name].Readable || name == f.Mapping.Filter.Column && len(f.InvalidFilterValues) > 0) {
+		if name == "" {
+			continue
+		}
+		hasInvalidFilter := name == f.Mapping.Filter.Column && len(f.InvalidFilterValues) > 0
+		if !f.Layout.Columns[name].Readable || hasInvalidFilter {
 			return false
 		}
 	}
 	for _, mapped := range f.Mapping.MappedColumns() {
-		if slices.Contains(names, mapped.Column) && !slices.Contains(outbox.SupportedTypes(mapped.Role), f.Layout.Columns[mapped.Column].Type) {
+		columnType := f.Layout.Columns[mapped.Column].Type
+		if slices.Contains(names, mapped.Column) && !slices.Contains(outbox.SupportedTypes(mapped.Role), columnType) {
 			return false
 		}
 	}
@@ -291,7 +316,8 @@ func (f Facts) AllUsable() bool {
 // UnmappedColumns returns the readable columns that the mapping does not name.
 func (f Facts) UnmappedColumns() []Column {
 	return slices.DeleteFunc(slices.Clone(f.Columns), func(c Column) bool {
-		return !f.Usable(c.Name) || slices.ContainsFunc(f.Mapping.MappedColumns(), func(m settings.MappedColumn) bool { return m.Column == c.Name })
+		isMapped := slices.ContainsFunc(f.Mapping.MappedColumns(), func(m settings.MappedColumn) bool { return m.Column == c.Name })
+		return !f.Usable(c.Name) || isMapped
 	})
 }
 

@@ -32,7 +32,7 @@ type Facts struct {
 	// Standbys are read by ReadStandbys.
 	Standbys postgres.Standbys
 
-	// Own is read by ReadOwnTables. It has the tables of OwnTableNames, by name.
+	// Own holds the relayfleet_* tables that relays need, by name. ReadOwnTables fills it.
 	Own map[string]OwnTable
 	// PlacementNotes tell the table's owner why an own table is not created where it would be
 	// expected.
@@ -50,8 +50,8 @@ type Facts struct {
 	// column's type accepts, and the others.
 	ValidStatuses, InvalidStatuses []string
 
-	// Refusals are read by TryStatements. Contention is the error of a lock, or of load, that has
-	// ended the trials early.
+	// Refusals are the statements that PostgreSQL has refused in TryStatements. Contention is the
+	// error if a lock or overload has ended those trials early.
 	Refusals   []Refusal
 	Contention error
 
@@ -61,13 +61,14 @@ type Facts struct {
 	// Related is read by ReadRelated.
 	Related Related
 
-	// Numbers and OrderSequence are read by ReadNumbers. OrderSequence fills the column that orders
-	// rows. Unlike Layout.Sequence, it is also read without ordering by key.
+	// Numbers are the mapped columns that a sequence fills, and OrderSequence is the sequence of
+	// the column that orders rows. ReadNumbers reads both. Unlike Layout.Sequence, OrderSequence is
+	// also read without ordering by key.
 	Numbers       []Number
 	OrderSequence sqlstore.Sequence
 
-	// MissingIndexes are read by CompareIndexes: those that relays need, and that have no valid
-	// equivalent.
+	// MissingIndexes are the indexes that relays need and that have no valid equivalent.
+	// CompareIndexes finds them.
 	MissingIndexes []sqlstore.Index
 	// UsesPlainKeys says that relays use indexes on the key itself instead of its hash.
 	UsesPlainKeys bool
@@ -96,8 +97,8 @@ type Caller struct {
 	PrefersOwnSchema bool
 }
 
-// IsUser says whether a user checks the table, who wants to see every finding before a relay meets
-// it.
+// IsUser says whether a user runs the check, and not a relay or schema apply. A user wants to see
+// every problem before a relay runs into it.
 func (c Caller) IsUser() bool { return !c.IsRelay && !c.IsOwner }
 
 // IsPeriodic is true for the check that a relay repeats while it works.
@@ -121,7 +122,7 @@ type Use struct {
 	Retention *sqlstore.Retention
 	// Pooling is how the database is reached; unset: settings.PoolingSession.
 	Pooling settings.Pooling
-	// Preset is the one that the mapping starts from.
+	// Preset names the preset that the mapping is based on.
 	Preset string
 	// OmitsStatus says that the settings map the status column to "", which asks for claims by shard
 	// on any table.

@@ -22,8 +22,8 @@ type Index struct {
 	// Scans and Fetched are the statistics of the index and its partitions. Fetched counts only live
 	// rows.
 	Scans, Fetched int64
-	// StatisticsID changes when they start anew: the index or a partition is replaced, or a user
-	// resets them.
+	// StatisticsID changes when the statistics restart, because the index or a partition is
+	// replaced or a user resets them.
 	StatisticsID string
 }
 
@@ -82,7 +82,8 @@ func FindMissingIndexes(ctx context.Context, db *Session, f Facts, wanted []sqls
 	return missing, nil
 }
 
-// readAheadComparisons compares each wanted index with the one that has its name.
+// readAheadComparisons prefetches, in one round trip, the comparison of each wanted index with the
+// existing index of the same name.
 func readAheadComparisons(ctx context.Context, db *Session, f Facts, wanted []sqlstore.Index) error {
 	var reads []postgres.Read
 	for _, w := range wanted {
@@ -104,14 +105,15 @@ func FindEquivalentIndex(ctx context.Context, db *Session, f Facts, w sqlstore.I
 			continue
 		}
 		same, err := db.QueryBool(ctx, comparison(f, i, d))
-		if same || err != nil && !IsExpressionError(err) {
+		if same || (err != nil && !IsExpressionError(err)) {
 			return i.Name, err
 		}
 	}
 	return "", nil
 }
 
-// mayServe allows further keys, which do no harm; indexes of older versions end in a text id.
+// mayServe says whether i is a valid B-tree whose first keys have the sort order of d. Further keys
+// do no harm, and indexes of older versions end in a text id.
 func (i Index) mayServe(d indexDefinition) bool {
 	return i.Valid && i.Method == "btree" && slices.Equal(i.Options[:min(len(i.Options), len(d.options))], d.options)
 }
@@ -119,7 +121,7 @@ func (i Index) mayServe(d indexDefinition) bool {
 // expressionPair is a key or the predicate of two indexes that are compared.
 type expressionPair struct{ Existing, Wanted string }
 
-// comparison is the query that says whether an index that may serve is equivalent.
+// comparison returns a query that says whether i has the same keys and predicate as d.
 func comparison(f Facts, i Index, d indexDefinition) string {
 	var keys []expressionPair
 	for n, key := range d.keys {

@@ -16,12 +16,13 @@ type Number struct {
 	Min, Max int64
 }
 
-// IsNarrow says whether the numbers are few enough to run out.
+// IsNarrow says whether the range has at most 32 bits, so that the numbers can run out.
 func (n Number) IsNarrow() bool { return float64(n.Max)-float64(n.Min) <= math.MaxUint32 }
 
 var integerMax = map[string]int64{"smallint": math.MaxInt16, "integer": math.MaxInt32, "bigint": math.MaxInt64}
 
-// ReadNumbers also reads the sequences that relays do not need, because the application needs them.
+// ReadNumbers reads the sequences of the id, order and event id columns. It includes those that
+// relays do not use, because the application's inserts fail if one runs out.
 func ReadNumbers(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	var numbers []Number
 	for _, column := range []string{f.Mapping.ID, f.Mapping.Order(), f.Mapping.EventID} {
@@ -37,7 +38,12 @@ func ReadNumbers(ctx context.Context, db *Session, f Facts) (Facts, error) {
 			f.OrderSequence = sequence
 		}
 		if sequence.OID != 0 && !sequence.Computed {
-			numbers = append(numbers, Number{Column: column, Sequence: sequence, Min: max(sequence.Min, -limit-1), Max: min(sequence.Max, limit)})
+			numbers = append(numbers, Number{
+				Column:   column,
+				Sequence: sequence,
+				Min:      max(sequence.Min, -limit-1),
+				Max:      min(sequence.Max, limit),
+			})
 		}
 	}
 	f.Numbers = numbers

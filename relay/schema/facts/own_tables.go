@@ -15,8 +15,8 @@ import (
 type OwnTable struct {
 	outbox.Table
 	OwnTableState
-	// InsteadOf says which table of that name exists, and why the role cannot use it. It is set only
-	// for the owner.
+	// InsteadOf explains why this table is created although another schema has one of the same
+	// name: the role cannot use that one. It is set only for the owner.
 	InsteadOf string
 	// LacksSchema says that the table's schema must be created first.
 	LacksSchema bool
@@ -27,9 +27,11 @@ type OwnTableState struct {
 	Exists                                       bool `db:"-"`
 	OID                                          uint32
 	MayUseSchema, Granted, RowSecurity, Unlogged bool
-	// RecordsAdoption is false for a crash table of an earlier version.
+	// RecordsAdoption says that the crash table records adoptions, which that of an earlier version
+	// does not.
 	RecordsAdoption bool
-	// KeepsRows is false for an audit table of an earlier version.
+	// KeepsRows says that the audit table can store discarded rows, which that of an earlier
+	// version cannot.
 	KeepsRows                    bool
 	MayAlter, TruncatesByDefault bool
 }
@@ -99,8 +101,8 @@ func ReadOwnTables(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	return f, nil
 }
 
-// findOwnTable returns a missing table beside the outbox if the given one does not exist, or if the
-// owner should replace it.
+// findOwnTable returns the state of the given table. If it does not exist, or the owner cannot use
+// it and may replace it, the result is a table yet to be created in the outbox's schema.
 func findOwnTable(ctx context.Context, db *Session, f Facts, table outbox.Table) (OwnTable, error) {
 	existing, err := readOwnTable(ctx, db, table)
 	beside := OwnTable{Table: outbox.Table{Schema: f.Table.Schema, Name: table.Name}}
@@ -111,7 +113,7 @@ func findOwnTable(ctx context.Context, db *Session, f Facts, table outbox.Table)
 		return existing, nil
 	}
 	// The shared schema may belong to the owner of another outbox.
-	if schema, err := lookUpSchema(ctx, db, beside.Schema); err != nil || schema.Exists && !schema.MayCreate {
+	if schema, err := lookUpSchema(ctx, db, beside.Schema); err != nil || (schema.Exists && !schema.MayCreate) {
 		return existing, err
 	}
 	beside.InsteadOf = existing.DescribeMissingGrants()
@@ -133,14 +135,15 @@ func ownTableRead(table outbox.Table) postgres.Read {
 		pgx.StrictNamedArgs{"schema": table.Schema, "table": table.Name, "privileges": OwnPrivileges[table.Name]})
 }
 
-// placeOwnTable lets a table that is added later join the crash table in the own schema, without
-// the option.
+// placeOwnTable chooses the schema of a missing table. It prefers outbox.OwnSchema if the user has
+// asked for that, or if the crash table is already there.
 func placeOwnTable(ctx context.Context, db *Session, f Facts, table OwnTable) (_ OwnTable, note string, _ error) {
-	joins := !table.Exists && table.InsteadOf == "" && f.Crashes().Exists && f.Crashes().Schema == outbox.OwnSchema
+	isMissing := !table.Exists && table.InsteadOf == ""
+	joinsCrashTable := isMissing && f.Crashes().Exists && f.Crashes().Schema == outbox.OwnSchema
 	switch {
-	case joins && !f.Caller.IsOwner: // The owner runs the fix, so this role's privileges say nothing.
+	case joinsCrashTable && !f.Caller.IsOwner: // The owner runs the fix, so this role's privileges say nothing.
 		table.Schema = outbox.OwnSchema
-	case joins, f.Caller.PrefersOwnSchema:
+	case joinsCrashTable, f.Caller.PrefersOwnSchema:
 		return preferOwnSchema(ctx, db, f, table)
 	}
 	return table, "", nil
@@ -160,7 +163,8 @@ func preferOwnSchema(ctx context.Context, db *Session, f Facts, table OwnTable) 
 	}
 	holder, err := LookUpName(ctx, db, own)
 	if !schema.MayCreate || holder.Kind != "" {
-		return table, "role " + quoted(f.Server.Role) + " may not create " + own.SQL() + ", or has the name of that schema, so the table is created beside the outbox: " +
+		return table, "role " + quoted(f.Server.Role) + " may not create " + own.SQL() +
+			", or has the name of that schema, so the table is created beside the outbox: " +
 			"keep an ORM's migrations from dropping it", err
 	}
 	table.Table, table.LacksSchema = own, !schema.Exists
@@ -210,7 +214,8 @@ func ReadDestinations(ctx context.Context, db *Session, f Facts) (Facts, error) 
 	return f, err
 }
 
-// readSecondJournal looks in the other of the two places that a journal can have.
+// readSecondJournal looks for a journal other than the one in use. A journal can be in the outbox's
+// schema or in outbox.OwnSchema.
 func readSecondJournal(ctx context.Context, db *Session, f Facts) (OwnTable, error) {
 	used := f.Journal()
 	if !used.Exists || f.Table.Schema == outbox.OwnSchema {

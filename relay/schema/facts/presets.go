@@ -6,8 +6,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// furtherRoles are those whose columns the application fills with a text, and that a new table can
-// have beside those of its preset.
+// furtherRoles are the roles of the text columns that a new table can have in addition to those of
+// its preset. The application fills these columns.
 var furtherRoles = []string{
 	"topic", "topic_part", "content_type", "header", "filter", settings.RoleRecordName, settings.RoleEventType, settings.RoleTraceContext,
 }
@@ -39,10 +39,11 @@ func (o Outbox) ChangedRoles() (roles []string) {
 			roles = append(roles, c.Role)
 		}
 	}
+	hasPresetStatuses := m.Ready == preset.Ready && m.InProgress == preset.InProgress && m.Sent == preset.Sent && m.Failed == preset.Failed
 	switch {
 	case m.ByShard() != preset.ByShard(): // The other differences follow from this one.
 		return []string{"status"}
-	case m.Ready != preset.Ready || m.InProgress != preset.InProgress || m.Sent != preset.Sent || m.Failed != preset.Failed:
+	case !hasPresetStatuses:
 		return append(roles, "statuses")
 	}
 	return roles

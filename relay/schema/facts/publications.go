@@ -21,7 +21,7 @@ func (p Publication) Includes(schema string) bool {
 }
 
 // ReadPublications returns the publications of the database. If it cannot read their schemas, it
-// returns them beside the error.
+// returns the publications together with the error.
 func ReadPublications(ctx context.Context, db *Session) ([]Publication, error) {
 	all, err := QueryRows[Publication](ctx, db, templates.Render("apply_publications", nil))
 	if !slices.ContainsFunc(all, func(p Publication) bool { return !p.HasAllTables }) {

@@ -22,11 +22,12 @@ type Related struct {
 	ForeignKeys, DeleteObstacles []string
 	// Cascades are the table's own foreign keys that can delete or change an event.
 	Cascades []Cascade
-	// UpdateTriggers are the row triggers of the UPDATEs for an event without failures.
+	// UpdateTriggers are the row triggers that fire when relays update an event that has no
+	// failures.
 	UpdateTriggers []string
 	// Subscriptions fill the table by logical replication.
 	Subscriptions []string
-	// AuditRestrictions are those of the table that records replays.
+	// AuditRestrictions are the row security restrictions on the table that records replays.
 	AuditRestrictions []Restriction
 	// SecondJournal is a journal that relays do not use, or the zero value.
 	SecondJournal OwnTable
@@ -69,10 +70,13 @@ type DefaultGrant struct {
 // WebRoles are the roles of requests from the internet in Supabase and PostgREST.
 var WebRoles = []string{"anon", "authenticated", "web_anon"}
 
-// ReadRelated usually takes one round trip.
+// ReadRelated reads the grants, foreign keys, triggers and other objects of Related, usually in one
+// round trip.
 func ReadRelated(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
 	defaultGrants := postgres.NewRead(f.Render("check_default_grants", nil), pgx.StrictNamedArgs{
-		"table_oid": f.Relation.OID, "own_tables": []uint32{f.Crashes().OID, f.Audit().OID, f.Journal().OID, f.Destinations.OID}, "web_roles": WebRoles,
+		"table_oid":  f.Relation.OID,
+		"own_tables": []uint32{f.Crashes().OID, f.Audit().OID, f.Journal().OID, f.Destinations.OID},
+		"web_roles":  WebRoles,
 	})
 	reads := readsByOID(f, "check_search_path", "check_foreign_keys", "check_kept_rows")
 	reads = append(reads, defaultGrants, triggersRead(f, OnUpdate), cascadesRead(f))
@@ -131,7 +135,8 @@ func ForeignKeys(ctx context.Context, db *Session, f Facts) ([]string, error) {
 	return db.QueryNames(ctx, f.Render("check_foreign_keys", nil), f.TableOID())
 }
 
-// cascadesRead asks about the columns that make the record, or that select or identify its row.
+// cascadesRead returns the query for foreign keys that can delete or change an event. A change
+// counts if its column goes into the Kafka record, or selects or identifies the row.
 func cascadesRead(f Facts) postgres.Read {
 	var columns []string
 	written := outbox.WrittenColumns(f.Mapping)
@@ -147,7 +152,8 @@ func cascadesRead(f Facts) postgres.Read {
 // OnDelete and OnUpdate are the bits of commands in pg_trigger.tgtype.
 const OnDelete, OnUpdate = 8, 16
 
-// Triggers names the row triggers of a DELETE, or of the UPDATEs for an event without failures.
+// Triggers names the row triggers that fire on a command, OnDelete or OnUpdate. Only the UPDATEs
+// that relays send for an event without failures count.
 func Triggers(ctx context.Context, db *Session, f Facts, command int) ([]string, error) {
 	read := triggersRead(f, command)
 	return db.QueryNames(ctx, read.SQL, read.Args...)
@@ -158,7 +164,8 @@ func triggersRead(f Facts, command int) postgres.Read {
 	if f.Mapping.ByShard() {
 		columns = []string{f.Mapping.SentAt}
 	}
-	return postgres.NewRead(f.Render("check_triggers", nil), pgx.StrictNamedArgs{"table_oid": f.Relation.OID, "command": command, "columns": columns})
+	return postgres.NewRead(f.Render("check_triggers", nil),
+		pgx.StrictNamedArgs{"table_oid": f.Relation.OID, "command": command, "columns": columns})
 }
 
 // WakeTrigger is the row of check_wake_trigger.sql.
@@ -175,8 +182,8 @@ type DeniedFunction struct {
 	Roles    []string
 }
 
-// ReadWakeTrigger also works for a missing table, and then says whether a new table could have the
-// trigger.
+// ReadWakeTrigger reads the state of the wake-up trigger, and which writers may not call its
+// functions. For a missing table, the result says whether a new table could have the trigger.
 func ReadWakeTrigger(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
 	f.WakeTrigger, err = QueryRow[WakeTrigger](ctx, db, f.Render("check_wake_trigger", nil), f.TableOID())
 	if err != nil {

@@ -28,7 +28,8 @@ func Open(ctx context.Context, pool *postgres.DB) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Session{pool: pool, conn: conn, release: release, reader: pool.Reader(conn.Conn(), postgres.NewRead(templates.Render("check_read_only", nil)))}, nil
+	readOnly := postgres.NewRead(templates.Render("check_read_only", nil))
+	return &Session{pool: pool, conn: conn, release: release, reader: pool.Reader(conn.Conn(), readOnly)}, nil
 }
 
 // Close returns the connection to the pool.
@@ -37,8 +38,8 @@ func (db *Session) Close() { db.release() }
 // Pool returns the pool that the session belongs to.
 func (db *Session) Pool() *postgres.DB { return db.pool }
 
-// readAhead sends, in one round trip, queries that are then asked for one by one. A query that is
-// missing in reads, or that differs, only costs a round trip of its own.
+// readAhead prefetches the results of several queries in one round trip. A later query that is not
+// among them still works, but costs a round trip of its own.
 func (db *Session) readAhead(ctx context.Context, reads ...postgres.Read) error {
 	return db.reader.ReadAhead(ctx, reads...)
 }
@@ -74,7 +75,7 @@ func (db *Session) QueryNames(ctx context.Context, sql string, args ...any) ([]s
 	return Query(ctx, db, pgx.RowTo[string], sql, args...)
 }
 
-// QueryBool returns false for a query without a row.
+// QueryBool returns the result of a query of one boolean, or false if it has no row.
 func (db *Session) QueryBool(ctx context.Context, sql string, args ...any) (bool, error) {
 	found, err := Query(ctx, db, pgx.RowTo[bool], sql, args...)
 	return len(found) == 1 && found[0], err
@@ -115,7 +116,8 @@ func IsExpressionError(err error) bool {
 	return errors.As(err, &server) && !slices.Contains([]string{"57", "08", "53", "58", "XX"}, server.Code[:2])
 }
 
-// IsRefusal says whether the server would give the same error again.
+// IsRefusal says whether the server has rejected the statement itself, so that a retry would fail
+// too. Outages and contention do not count.
 func IsRefusal(err error) bool {
 	_, isFromServer := errors.AsType[*pgconn.PgError](err)
 	outages := []problem.Code{problem.Unreachable, problem.ReadOnly, problem.PoolingMismatch}
@@ -126,11 +128,14 @@ func IsRefusal(err error) bool {
 func IsContention(err error) bool {
 	const rolledBack = "40"
 	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && (postgres.IsLockTimeout(err) || strings.HasPrefix(server.Code, rolledBack) || postgres.Classify(err).Overload)
+	if !ok {
+		return false
+	}
+	return postgres.IsLockTimeout(err) || strings.HasPrefix(server.Code, rolledBack) || postgres.Classify(err).Overload
 }
 
-// UnlessDenied drops the error of a view that a hardened database revokes, and that relays can do
-// without.
+// UnlessDenied returns err, or nil if it is a permission error. It is for catalog views that a
+// hardened database revokes and that relays can do without.
 func UnlessDenied(err error) error {
 	if err != nil && postgres.Classify(err).Code == problem.PermissionDenied {
 		return nil

@@ -59,9 +59,17 @@ func (f Facts) Render(name string, extra Fragments) string {
 func (f Facts) withTable(extra Fragments) Fragments {
 	m := f.Mapping
 	all := Fragments{
-		"Table": f.Source(), "WholeTable": f.Target(), "TableName": literal(f.Table.SQL()), "UniqueKey": f.UniqueKey(), "Sequence": quoted(m.Order()),
-		"Status": f.Status(), "Waiting": f.Waiting(), "LeaseUntil": quoted(m.LeaseUntil), "FailedAt": "",
-		"DeletesFromPartitions": m.ByShard(), "CrashTable": f.Layout.OwnSchemas.Table(f.Table, sqlstore.CrashTableName).SQL(),
+		"Table":                 f.Source(),
+		"WholeTable":            f.Target(),
+		"TableName":             literal(f.Table.SQL()),
+		"UniqueKey":             f.UniqueKey(),
+		"Sequence":              quoted(m.Order()),
+		"Status":                f.Status(),
+		"Waiting":               f.Waiting(),
+		"LeaseUntil":            quoted(m.LeaseUntil),
+		"FailedAt":              "",
+		"DeletesFromPartitions": m.ByShard(),
+		"CrashTable":            f.Layout.OwnSchemas.Table(f.Table, sqlstore.CrashTableName).SQL(),
 	}
 	if m.FailedAt != "" {
 		all["FailedAt"] = quoted(m.FailedAt)
@@ -93,7 +101,8 @@ func (f Facts) Status() string { return f.Layout.Columns.Comparable(f.Mapping.St
 // not count dead or uncommitted rows.
 const samplePages = 1000
 
-// sample is the whole of a small table, and always the same pages of a large one.
+// sample returns a FROM item that reads about samplePages pages: all of a small table, and always
+// the same pages of a large one.
 func (f Facts) sample() string {
 	var pages int64
 	for _, l := range f.Leaves {
@@ -130,8 +139,8 @@ func (f Facts) Source() string {
 // Filter is the condition of the rows that relays serve, or "" for all.
 func (f Facts) Filter() string { return f.Layout.Columns.InFilter(f.Mapping) }
 
-// Waiting is the condition of the rows of the filter that wait for their first claim. In rows, it
-// includes those that wait for a retry.
+// Waiting returns the SQL condition for rows that match the filter and wait for their first claim.
+// For claims in rows, it includes rows that wait for a retry.
 func (f Facts) Waiting() string {
 	if f.Mapping.ByShard() {
 		return And(quoted(f.Mapping.NextAttemptAt)+" IS NULL", f.Unmarked())

@@ -22,13 +22,15 @@ type Server struct {
 	StatementTimeout  string `json:"statementTimeout"`
 }
 
-// ReadServer is the first read of a check. It also reads ahead all else that needs only the table's
-// name.
+// ReadServer reads the session's role and settings. As the first stage of a check, it also
+// prefetches all queries that need only the table's name.
 func ReadServer(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
 	server := postgres.NewRead(f.Render("check_server", nil))
 	reads := []postgres.Read{server, sqlstore.OwnTablesRead(f.Table), relationRead(f)}
 	for _, name := range f.OwnTableNames() {
-		reads = append(reads, ownTableRead(outbox.Table{Schema: f.Table.Schema, Name: name}), ownTableRead(outbox.Table{Schema: outbox.OwnSchema, Name: name}))
+		reads = append(reads,
+			ownTableRead(outbox.Table{Schema: f.Table.Schema, Name: name}),
+			ownTableRead(outbox.Table{Schema: outbox.OwnSchema, Name: name}))
 	}
 	if err := db.readAhead(ctx, append(reads, postgres.StandbysRead())...); err != nil {
 		return f, err
@@ -47,7 +49,8 @@ func ReadStandbys(ctx context.Context, db *Session, f Facts) (_ Facts, err error
 type Relation struct {
 	OID                                                         uint32
 	Partitioned, IsPartition, RowSecurity, MaySelect, MayDelete bool
-	// Root is the table whose columns can be altered: not a partition.
+	// Root names the table whose columns can be altered: the table itself or, for a partition, its
+	// root.
 	Root     string
 	Children []string
 }
@@ -95,8 +98,8 @@ func relationRead(f Facts) postgres.Read {
 // Counters are the table's cumulative statistics of rows.
 type Counters struct {
 	Inserted, Updated, Deleted int64
-	// StatisticsID is equal for two checks if the statistics of table and indexes have run on
-	// between them.
+	// StatisticsID changes when the statistics of the table or an index restart. Counters are
+	// comparable only if it is equal.
 	StatisticsID string
 }
 
@@ -114,7 +117,8 @@ func (f Facts) Counters() (sum Counters) {
 // Restriction is a row of check_policies.sql: a command that row security may keep from some rows.
 type Restriction struct {
 	Command string
-	// ByRestrictive says that no further policy can lift the restriction.
+	// ByRestrictive says that a RESTRICTIVE policy is the cause, so adding another policy cannot
+	// help.
 	ByRestrictive bool
 }
 
@@ -131,18 +135,18 @@ type NameHolder struct {
 	Reads []string
 }
 
-// LookUpName says what has a name in the catalog.
+// LookUpName returns the kind of object that has the given name, if there is one.
 func LookUpName(ctx context.Context, db *Session, name outbox.Table) (NameHolder, error) {
 	return QueryRow[NameHolder](ctx, db, templates.Render("check_name", nil), pgx.StrictNamedArgs{"schema": name.Schema, "name": name.Name})
 }
 
-// Queue is what the rows of a working table show. It is the zero value if an index for that search
-// is missing.
+// Queue summarizes the rows that wait in the table. It is the zero value if an index that is needed
+// to search them is missing.
 type Queue struct {
 	// IsEmpty says that no waiting or claimed row was found, for claims in rows.
 	IsEmpty bool
-	// HasIndexes says that a rule may search for a waiting row, for claims by shard. That search
-	// passes all dead rows, so it is not made in advance.
+	// HasIndexes says that the indexes for claims by shard exist, so that a rule may search for a
+	// waiting row. That search scans all dead rows, so it is not made in advance.
 	HasIndexes bool
 	// NeverPublished says that no relay has sent an event of this table. Only claims by shard can
 	// tell.
@@ -152,8 +156,8 @@ type Queue struct {
 	WithoutLease, WithoutDueTime, StrayLeases int64
 }
 
-// ReadQueue needs CompareIndexes, because it would read the whole table without the indexes for
-// claims.
+// ReadQueue fills Facts.Queue. It must run after CompareIndexes, because without the indexes for
+// claims it would read the whole table.
 func ReadQueue(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
 	if f.Mapping.ByShard() {
 		f.Queue, err = queueByShard(ctx, db, f)
@@ -171,9 +175,9 @@ func queueByShard(ctx context.Context, db *Session, f Facts) (Queue, error) {
 	if err != nil {
 		return Queue{}, err
 	}
-	// A relay records no batch of a shard that it took while it was empty. But a row that is deleted
-	// in the inserting transaction is never fetched through the index for claims, or through a copy
-	// that is to replace it.
+	// HasBatches alone can miss published events, because a relay records no batch for a shard that
+	// was empty when it took it. So also look for fetches through the index for claims, or a copy
+	// that is to replace it. A row that is deleted in the inserting transaction causes no fetch.
 	wasFetched := slices.ContainsFunc(f.Indexes, func(i Index) bool { return i.Fetched > 0 && i.Predicate == f.Index(claims).Predicate })
 	return Queue{HasIndexes: true, NeverPublished: !f.Adoption.HasBatches && !wasFetched}, nil
 }

@@ -30,7 +30,8 @@ type Trial struct {
 	// runs says that the statement is run, so that statement triggers fire too. Otherwise it is only
 	// explained.
 	runs bool
-	// args are NULL unless they are given. A statement that runs must then address no row.
+	// args are the statement's arguments; those left out are NULL. A statement that is run must
+	// match no row with those NULLs.
 	args pgx.NamedArgs
 	sql  string
 }
@@ -58,8 +59,9 @@ func (f Facts) IsRefused(name string) bool {
 	return slices.ContainsFunc(f.Refusals, func(r Refusal) bool { return r.Name == name })
 }
 
-// TryStatements needs a table without a blocking finding. It takes one round trip, and one more for
-// each statement that is refused.
+// TryStatements tries the statements of relays in a transaction that is rolled back, and records
+// those that PostgreSQL refuses. The table must have no blocking finding. It takes one round trip,
+// and one more for each refusal.
 func TryStatements(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	for trials := renderTrials(f); len(trials) > 0; {
 		reads := make([]postgres.Read, len(trials))
@@ -101,11 +103,16 @@ func renderTrials(f Facts) []Trial {
 	return trials
 }
 
-// skipsTrial is true if another finding names the missing grant, or if the result could not stop
-// the relay that waits for it.
+// skipsTrial says whether a trial is left out: another finding already names the missing grant, or
+// a relay is waiting to start and the result could not block it.
 func skipsTrial(f Facts, t Trial) bool {
-	return t.Name == "retention" && !f.Relation.MayDelete || t.Name == "replay" && !f.Audit().IsUsable() ||
-		t.Need == ForNoEvent && f.Caller.IsWaiting
+	switch {
+	case t.Name == "retention" && !f.Relation.MayDelete:
+		return true
+	case t.Name == "replay" && !f.Audit().IsUsable():
+		return true
+	}
+	return t.Need == ForNoEvent && f.Caller.IsWaiting
 }
 
 func withSQL(trials []Trial, sent []sqlstore.Statement) (found []Trial) {
@@ -126,13 +133,14 @@ func trialRead(f Facts, t Trial) postgres.Read {
 	return postgres.NewRead(f.Render("check_plan", statement), t.args)
 }
 
-// lockArgs keep the calls of lock functions in a plan. With NULL the planner would drop them, and
-// check no privilege.
+// lockArgs are dummy arguments for the statements that take advisory locks. With NULL the planner
+// would drop the calls of the lock functions, and check no privilege.
 var lockArgs = pgx.NamedArgs{
 	"key": 0, "fleet_key": 0, "fleet": 0, "config_hash_key": 0, "config_hash": 0, "session_key": 0, "session_id": 0, "claim_key": 0,
 }
 
-// sharedTrials need views and functions of the catalog, which a hardened database revokes.
+// sharedTrials are the trials for both ways of claiming. Their statements need catalog views and
+// functions that a hardened database may revoke.
 var sharedTrials = []Trial{
 	{Name: "ownership_mutex", args: lockArgs},
 	{Name: "ownership_locks"},
@@ -156,8 +164,8 @@ var trialsInRows = []Trial{
 	{Name: "replay", Need: ForNoEvent},
 }
 
-// trialsByShard write a real record of a crash, since policies and triggers judge only rows. The
-// second write updates it.
+// trialsByShard returns the trials for claims by shard. They insert and then update a real crash
+// record, because policies and triggers act only on real rows.
 func trialsByShard(f Facts) []Trial {
 	record := Trial{Name: "crashes_write", runs: true, Need: ForSomeEvents, OwnTable: sqlstore.CrashTableName, args: pgx.NamedArgs{
 		"shards": []int64{shards.Count - 1}, "crashes": []int64{0}, "isolated_rows": []string{""}, "retries": true, "sending": false,
@@ -178,8 +186,9 @@ func trialsByShard(f Facts) []Trial {
 	}
 }
 
-// journalTrials write a real record, since policies and triggers judge only rows. No relay has its
-// shard, so none waits for it. journal_write fails unless it has changed that record.
+// journalTrials returns the trials of the journal's statements. They write a real record, because
+// policies and triggers act only on real rows. Its shard does not exist, so no relay waits for its
+// lock. journal_write fails unless it has changed that record.
 func journalTrials() []Trial {
 	const noShard = int64(-1)
 	const journal = sqlstore.JournalTableName

@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Columns adds the remedy to each mismatch between table and mapping.
+// Columns reports each mismatch between the table and the mapping, with its remedy.
 func Columns(ctx context.Context, db *facts.Session, f facts.Facts) (all []Finding, err error) {
 	for _, mismatch := range f.Problems {
 		found := Finding{Code: mismatch.Code, Severity: Blocking, Details: mismatch.Details, Message: mismatch.Error()}
@@ -40,7 +40,8 @@ func adviseMissing(f facts.Facts, found Finding) Finding {
 			continue
 		}
 		if !f.IsPlanned(mapped.Column) {
-			required = append(required, fmt.Sprintf("%s (%s: %s)", quoted(mapped.Column), outbox.SettingOf(mapped.Role), list(outbox.SupportedTypes(mapped.Role))))
+			required = append(required, fmt.Sprintf("%s (%s: %s)",
+				quoted(mapped.Column), outbox.SettingOf(mapped.Role), list(outbox.SupportedTypes(mapped.Role))))
 		} else if !slices.Contains(added, mapped.Column) {
 			added = append(added, mapped.Column)
 		}
@@ -48,11 +49,13 @@ func adviseMissing(f facts.Facts, found Finding) Finding {
 			optional = append(optional, outbox.SettingOf(mapped.Role)+`: ""`)
 		}
 		if similar := similarColumn(f, mapped.Column); similar != "" {
-			advice = append(advice, fmt.Sprintf("the table has %s: set %s to it if that is the right column", quoted(similar), outbox.SettingOf(mapped.Role)))
+			advice = append(advice, fmt.Sprintf("the table has %s: set %s to it if that is the right column",
+				quoted(similar), outbox.SettingOf(mapped.Role)))
 		}
 	}
 	if len(required) > 0 {
-		advice = append(advice, "the application must fill "+list(required)+" before a relay runs: map each to a column that it fills, or add it")
+		advice = append(advice, "the application must fill "+list(required)+" before a relay runs: "+
+			"map each to a column that it fills, or add it")
 	}
 	if len(added) > 0 {
 		advice = append(advice, "schema apply adds "+list(added)+" unless you map them to others")
@@ -97,7 +100,8 @@ func adviseMistyped(f facts.Facts, found Finding) Finding {
 		if !f.HasColumn(mapped.Column) || slices.Contains(types, f.Layout.Columns[mapped.Column].Type) {
 			continue
 		}
-		columns = append(columns, fmt.Sprintf("%s is %s, and %s takes %s", quoted(mapped.Column), f.Column(mapped.Column).Type, outbox.SettingOf(mapped.Role), list(types)))
+		columns = append(columns, fmt.Sprintf("%s is %s, and %s takes %s",
+			quoted(mapped.Column), f.Column(mapped.Column).Type, outbox.SettingOf(mapped.Role), list(types)))
 		advice = append(advice, mistypedAdvice(f.Mapping, mapped))
 	}
 	found.Message = "columns have an unsupported type: " + strings.Join(columns, "; ")
@@ -105,7 +109,8 @@ func adviseMistyped(f facts.Facts, found Finding) Finding {
 	return found
 }
 
-// mistypedAdvice names no ALTER TYPE first: the application's INSERT may depend on the type.
+// mistypedAdvice says how to fix a column of an unsupported type. Changing the type comes last,
+// because the application's INSERT may depend on it.
 func mistypedAdvice(m outbox.Mapping, mapped settings.MappedColumn) string {
 	advice := "map " + outbox.SettingOf(mapped.Role) + " to a generated column that converts the value"
 	_, isAddable := facts.AddableColumns[mapped.Role]
@@ -139,8 +144,9 @@ func adviseGrants(f facts.Facts, found Finding) Finding {
 
 // isOptional says whether a mapping may leave the role out.
 func isOptional(m outbox.Mapping, role string) bool {
-	return slices.Contains([]string{"topic", "key", "headers", "content_type", "partition_key"}, role) ||
-		!m.ByShard() && slices.Contains([]string{"attempts", "created_at", "sent_at", "failed_at", "last_error"}, role)
+	isAlwaysOptional := slices.Contains([]string{"topic", "key", "headers", "content_type", "partition_key"}, role)
+	isOptionalInRows := slices.Contains([]string{"attempts", "created_at", "sent_at", "failed_at", "last_error"}, role)
+	return isAlwaysOptional || (isOptionalInRows && !m.ByShard())
 }
 
 // FilterValues finds a value that would make every statement fail, such as an unknown label of an
@@ -152,7 +158,8 @@ func FilterValues(f facts.Facts) []Finding {
 	column := f.Column(f.Mapping.Filter.Column)
 	return []Finding{{
 		Code: problem.ColumnsMistyped, Severity: Blocking, Details: []string{"filter"}, Advice: "correct mapping.filter.values",
-		Message: fmt.Sprintf("%s is %s, which cannot hold %s of the filter", quoted(column.Name), column.Type, list(facts.Literals(f.InvalidFilterValues))),
+		Message: fmt.Sprintf("%s is %s, which cannot hold %s of the filter",
+			quoted(column.Name), column.Type, list(facts.Literals(f.InvalidFilterValues))),
 	}}
 }
 
@@ -182,9 +189,12 @@ func StateColumns(f facts.Facts) []Finding {
 	}
 	return []Finding{{
 		Code: problem.ColumnsUnwritable, Severity: Blocking, Details: roles, Statements: statements,
-		Message: "claims by shard need NULL in the state columns of a new row, but these are generated, refuse NULL or have a default: " + list(columns),
-		Advice: "map them to new names, which schema apply adds, or make them ordinary nullable columns without a default. Check the existing rows first: " +
-			"relays publish those, and only those, in which neither " + quoted(f.Mapping.SentAt) + " nor " + quoted(f.Mapping.FailedAt) + " is set",
+		Message: "claims by shard need NULL in the state columns of a new row, " +
+			"but these are generated, refuse NULL or have a default: " + list(columns),
+		Advice: "map them to new names, which schema apply adds, or make them ordinary nullable columns without a default. " +
+			"Check the existing rows first: " +
+			"relays publish those, and only those, in which neither " +
+			quoted(f.Mapping.SentAt) + " nor " + quoted(f.Mapping.FailedAt) + " is set",
 	}}
 }
 
@@ -223,7 +233,7 @@ func ClaimColumns(f facts.Facts) []Finding {
 		alter := fmt.Sprintf("ALTER TABLE %s ALTER %s ", f.Relation.Root, quoted(c.Name))
 		needsNull := mapped.Role == "lease_until" || mapped.Role == "claim_token"
 		switch {
-		case shape.Virtual != "" || needsNull && shape.DomainNotNull: // Views and other columns may depend on these.
+		case shape.Virtual != "" || (needsNull && shape.DomainNotNull): // Views and other columns may depend on these.
 		case c.Generated:
 			statements = append(statements, alter+"DROP EXPRESSION;")
 		case c.Identity:
@@ -247,8 +257,8 @@ func ClaimColumns(f facts.Facts) []Finding {
 
 const forbidNullAdvice = "find such rows, correct them, and forbid NULL; each statement reads the table once under a lock"
 
-// NullableColumns covers the columns in which NULL hides a row from claims or breaks its attempt
-// count.
+// NullableColumns warns of nullable columns in which NULL would hide a row from claims, break its
+// attempt count or leave its event without an id.
 func NullableColumns(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	required := []string{"status", "next_attempt_at", "generation", "attempts", "event_id"}
 	effect := "A row without status or due time is never claimed, and one without an identity is refused"
@@ -272,7 +282,9 @@ func NullableColumns(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 // findNullable returns those of the required roles whose columns allow NULL, and the statements
 // that forbid it. With a filter, NOT NULL would bind the other rows too, so it returns only columns
 // that have NULL in the filter's rows.
-func findNullable(ctx context.Context, db *facts.Session, f facts.Facts, filter string, required ...string) (roles, columns, statements []string, err error) {
+func findNullable(
+	ctx context.Context, db *facts.Session, f facts.Facts, filter string, required ...string,
+) (roles, columns, statements []string, err error) {
 	for _, mapped := range f.Mapping.MappedColumns() {
 		c := f.Layout.Columns[mapped.Column]
 		if !slices.Contains(required, mapped.Role) || c.NotNull || c.DomainNotNull {
@@ -290,7 +302,8 @@ func findNullable(ctx context.Context, db *facts.Session, f facts.Facts, filter 
 		}
 		roles, columns = append(roles, mapped.Role), append(columns, mapped.Column)
 		if value != "" {
-			statements = append(statements, fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s;", f.Target(), name, value, facts.And(name+" IS NULL", filter)))
+			update := fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s;", f.Target(), name, value, facts.And(name+" IS NULL", filter))
+			statements = append(statements, update)
 		}
 		if filter == "" && !foundNull { // Otherwise rows lack a value that only the application knows.
 			statements = append(statements, fmt.Sprintf("ALTER TABLE %s ALTER %s SET NOT NULL;", f.Target(), name))

@@ -36,8 +36,9 @@ func StateConstraints(ctx context.Context, db *facts.Session, f facts.Facts) (fo
 	return found, nil
 }
 
-// refusedState takes the application's columns at their defaults, and skips a constraint on one
-// without a default.
+// refusedState names the first state of a row that the constraint refuses, or returns "". It
+// assumes that the application's columns have their defaults, and skips the constraint if one of
+// them has none.
 func refusedState(ctx context.Context, db *facts.Session, f facts.Facts, c facts.Constraint) (string, error) {
 	others := applicationColumns(f, c)
 	isUnknown := func(name string) bool { return f.Column(name).Default == "" }
@@ -52,7 +53,8 @@ func refusedState(ctx context.Context, db *facts.Session, f facts.Facts, c facts
 	return "", nil
 }
 
-// shardState has the values of the state columns that are not NULL.
+// shardState is a state that a row can have with claims by shard. values holds the state columns
+// that are not NULL.
 type shardState struct {
 	name   string
 	values map[string]string
@@ -115,15 +117,18 @@ func statusRefused(f facts.Facts, values []string, by string, statements ...stri
 	}
 	switch m := f.Mapping; {
 	case f.Layout.Columns.IsFlag(m.Status):
-		found.Advice = `for a boolean, set statuses to {ready: "false", sent: "true", inProgress: "", failed: ""}, or claim by shard: preset Queue, and the boolean as columns.sentAt`
+		found.Advice = `for a boolean, set statuses to {ready: "false", sent: "true", inProgress: "", failed: ""}, ` +
+			`or claim by shard: preset Queue, and the boolean as columns.sentAt`
 	case slices.Contains(values, m.InProgress) || slices.Contains(values, m.Failed):
-		found.Advice += `; statuses.inProgress and statuses.failed may be "" if the table has no such value, but without failed an event is retried for ever`
+		found.Advice += `; statuses.inProgress and statuses.failed may be "" if the table has no such value, ` +
+			`but without failed an event is retried for ever`
 	}
 	return found
 }
 
-// isStatusConstraint excludes constraints that involve the application's columns, whose values are
-// unknown.
+// isStatusConstraint says whether c involves the status, and otherwise only columns that relays
+// write. The values of the application's columns are unknown, so a constraint on them cannot be
+// evaluated.
 func isStatusConstraint(m outbox.Mapping, c facts.Constraint) bool {
 	known := []string{m.Status, m.LeaseUntil, m.FailedAt, m.SentAt, m.ClaimToken, m.LastError, m.NextAttemptAt, m.Attempts, m.Generation}
 	for _, column := range c.Columns {
@@ -143,8 +148,8 @@ type rowState struct {
 	Allowed bool
 }
 
-// evaluateStates returns no state if the constraint cannot be evaluated, for example because the
-// role may not call a function in it.
+// evaluateStates evaluates the constraint over the synthetic rows. It returns no state if the
+// constraint cannot be evaluated, for example because the role may not call a function in it.
 func evaluateStates(ctx context.Context, db *facts.Session, f facts.Facts, c facts.Constraint) ([]rowState, error) {
 	states, err := facts.QueryRows[rowState](ctx, db,
 		f.Render("check_allowed_states", facts.Fragments{"Constraint": c.Expression, "SyntheticRows": f.SyntheticRows()}))
@@ -180,7 +185,9 @@ func MissingConstraints(mayAdd bool) Query {
 			}
 			found, violates := wanted.finding(f)
 			if mayAdd {
-				violated, err := facts.HasRow(ctx, db, f, violates) // The program that has written such a row would fail at its next one.
+				// If a program writes such rows, adding the constraint would make its next write
+				// fail.
+				violated, err := facts.HasRow(ctx, db, f, violates)
 				if err != nil {
 					return nil, err
 				}
@@ -192,13 +199,16 @@ func MissingConstraints(mayAdd bool) Query {
 	}
 }
 
-// ownsStatuses is false if a filter, or statuses that are not a preset's, show that the table
-// belongs to a library. That library sets its statuses without the relays' columns, and a
-// constraint would fail its UPDATE.
+// ownsStatuses says whether the statuses are the relays' own. A filter, or statuses that are not a
+// preset's, show that the table belongs to a library. That library sets its statuses without the
+// relays' columns, and a constraint would fail its UPDATE.
 func ownsStatuses(m outbox.Mapping) bool {
 	return m.Filter.Column == "" && slices.ContainsFunc(settings.Presets(), func(name string) bool {
 		p, _ := settings.LookupPreset(name)
-		return p.Ready == m.Ready && p.Sent == m.Sent && slices.Contains([]string{p.InProgress, ""}, m.InProgress) && slices.Contains([]string{p.Failed, ""}, m.Failed)
+		hasRequiredStatuses := m.Ready == p.Ready && m.Sent == p.Sent
+		fitsInProgress := m.InProgress == p.InProgress || m.InProgress == ""
+		fitsFailed := m.Failed == p.Failed || m.Failed == ""
+		return hasRequiredStatuses && fitsInProgress && fitsFailed
 	})
 }
 
@@ -227,7 +237,8 @@ func wantedConstraints(m outbox.Mapping) []wantedConstraint {
 	})
 }
 
-// finding also returns the condition of the rows that violate the constraint.
+// finding returns the warning that the constraint is missing, and the SQL condition for rows that
+// violate it.
 func (w wantedConstraint) finding(f facts.Facts) (_ Finding, violates string) {
 	name, column := sqlstore.TruncateName(f.Table.Name, "_"+w.required.Role+"_check"), quoted(w.required.Column)
 	inheritance := ""
@@ -260,7 +271,8 @@ func PublishedRow(earlier []Finding) Query {
 		}
 		for _, c := range f.Constraints {
 			others := applicationColumns(f, c)
-			if len(others) == 0 || len(others) == len(c.Columns) || !f.Usable(c.Columns...) || isDroppedBy(earlier, c) {
+			mixesRelayAndApplication := len(others) > 0 && len(others) != len(c.Columns)
+			if !mixesRelayAndApplication || !f.Usable(c.Columns...) || isDroppedBy(earlier, c) {
 				continue
 			}
 			severity, err := refusesPublishedRow(ctx, db, f, c)
@@ -270,7 +282,8 @@ func PublishedRow(earlier []Finding) Query {
 			if severity != "" {
 				found = append(found, Finding{
 					Code: problem.StatusNotAllowed, Severity: severity, Details: []string{problem.DetailConstraint},
-					Message:    fmt.Sprintf("the constraint %s refuses a published row because of %s, which relays do not write", quoted(c.Name), list(others)),
+					Message: fmt.Sprintf("the constraint %s refuses a published row because of %s, which relays do not write",
+						quoted(c.Name), list(others)),
 					Advice:     "change or drop it, or set the columns by a trigger",
 					Statements: []string{dropConstraint(c)},
 				})
@@ -280,12 +293,15 @@ func PublishedRow(earlier []Finding) Query {
 	}
 }
 
-// refusesPublishedRow blocks only for a real row that no trigger can fix. A row of defaults is a
-// guess at the application's.
+// refusesPublishedRow returns a severity if the constraint refuses a published row, and otherwise
+// "". It is Blocking only for a real row that no trigger can fix, because a row of defaults is only
+// a guess at what the application writes.
 func refusesPublishedRow(ctx context.Context, db *facts.Session, f facts.Facts, c facts.Constraint) (Severity, error) {
 	waiting, published := map[string]string{f.Mapping.Status: literal(f.Mapping.Ready)}, publishedValues(f)
 	from := fmt.Sprintf(" FROM %s WHERE %s", f.Source(), f.Waiting())
-	if !f.Caller.IsOwner { // A value may be refused only for now, as a time from a fast clock is. That must not stop relays.
+	// Try only rows that lack a value. A value that is present may be refused just for a while,
+	// like a time from a fast clock, and that must not stop relays.
+	if !f.Caller.IsOwner {
 		var names []string
 		for _, name := range applicationColumns(f, c) {
 			names = append(names, quoted(name))
@@ -349,8 +365,10 @@ func ViolatingRows(earlier []Finding) Query {
 			if exist {
 				found = append(found, Finding{
 					Code: problem.StatementRefused, Severity: Warning,
-					Message: fmt.Sprintf("waiting rows violate the constraint %s, which is NOT VALID. Relays cannot update them, and later events of their keys can wait behind them", quoted(c.Name)),
-					Advice:  fmt.Sprintf("correct the rows, or drop the constraint; this finds them: SELECT %s FROM %s WHERE %s", quoted(f.Mapping.ID), f.Target(), violating),
+					Message: fmt.Sprintf("waiting rows violate the constraint %s, which is NOT VALID. "+
+						"Relays cannot update them, and later events of their keys can wait behind them", quoted(c.Name)),
+					Advice: fmt.Sprintf("correct the rows, or drop the constraint; this finds them: SELECT %s FROM %s WHERE %s",
+						quoted(f.Mapping.ID), f.Target(), violating),
 				})
 			}
 		}
@@ -387,7 +405,8 @@ func selectColumns(f facts.Facts, c facts.Constraint, values map[string]string, 
 	return "SELECT " + list(columns)
 }
 
-// refuses is false if there is no row, or the constraint cannot be evaluated.
+// refuses says whether the constraint rejects the row that the query selects. It is false if there
+// is no row, or the constraint cannot be evaluated.
 func refuses(ctx context.Context, db *facts.Session, f facts.Facts, c facts.Constraint, row string) (bool, error) {
 	refused, err := db.Search(ctx, f.Render("check_refused_state", facts.Fragments{"Constraint": c.Expression, "SyntheticRows": row}))
 	if facts.IsExpressionError(err) {

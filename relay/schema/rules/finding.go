@@ -24,7 +24,8 @@ type Rule func(f facts.Facts) []Finding
 // Query is a rule that asks the database further questions.
 type Query func(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error)
 
-// Severity is a finding's effect on relays. A finding has a severity that a row of its code has.
+// Severity is a finding's effect on relays. It must be one that package problem lists for the
+// finding's code.
 type Severity = problem.Severity
 
 // The severities of findings.

@@ -22,7 +22,7 @@ func History(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, 
 	}
 	found := historyFinding(f, markers)
 	switch {
-	case f.Caller.IsWaiting: // A relay that stops logs no advice.
+	case f.Caller.IsWaiting: // A blocked relay logs only the message, so add the advice to it.
 		found.Message += ": map the column, or decide by schema apply --existing-rows publish or skip"
 	case f.Caller.IsOwner:
 		existing, err := DescribeRows(ctx, db, f, facts.PublishRows)
@@ -46,14 +46,16 @@ func historyFinding(f facts.Facts, markers []marker) Finding {
 		statements = append(ddl.AddColumns(f, f.Mapping.SentAt), statements...)
 	}
 	advice := "map such a column: a time or a boolean as columns.sentAt, a status as columns.status of preset Relayfleet. " +
-		"Or stop the previous publisher and run schema apply with --existing-rows publish, which has the rows without " + quoted(f.Mapping.SentAt) +
+		"Or stop the previous publisher and run schema apply with --existing-rows publish, " +
+		"which has the rows without " + quoted(f.Mapping.SentAt) +
 		" published, or with --existing-rows skip, which marks them as published, also those that were never sent"
 	if len(f.Planned) == 0 && !f.Crashes().Exists && f.Crashes().InsteadOf == "" {
 		advice += ". If relays have served the table until " + f.Crashes().Name + " was dropped, choose publish"
 	}
 	return Finding{
 		Code: problem.StatusUnmapped, Severity: Blocking, Details: []string{"status"}, Statements: statements, Advice: advice,
-		Message: "unmapped columns may mark rows as published: " + list(columns) + ". Claims by shard ignore them, so relays would publish those rows again",
+		Message: "unmapped columns may mark rows as published: " + list(columns) +
+			". Claims by shard ignore them, so relays would publish those rows again",
 	}
 }
 
@@ -85,7 +87,8 @@ type marker struct {
 	timedOut    bool
 }
 
-// describe names no value, because the message is logged.
+// describe names the column for a message. It includes none of its values, because the message is
+// logged.
 func (m marker) describe() string {
 	if m.timedOut {
 		return quoted(m.column.Name) + " (the search has timed out)"
@@ -93,8 +96,9 @@ func (m marker) describe() string {
 	return quoted(m.column.Name) + " (" + m.column.Type + ")"
 }
 
-// knownMarkers are those of the presets and of common pollers. They stop even a table that relays
-// have served, so one more entry would stop working fleets at an upgrade.
+// knownMarkers are the columns by which the presets and common pollers mark published rows. They
+// block even a table that relays have served, so a new entry could stop working fleets at an
+// upgrade.
 var knownMarkers = []struct {
 	names       []string
 	isPublished string
@@ -107,22 +111,27 @@ var knownMarkers = []struct {
 
 // The patterns match a name or a value in snake case.
 var (
-	stateName = regexp.MustCompile(`(^|_)(status|state|stage|phase|send|ack|archived|deleted|` + facts.SentWords + `|` + facts.DoneWords + `)(_|$)`)
-	doneValue = regexp.MustCompile(`^(sent|done|ok|acked|published|processed|delivered|dispatched|completed?|handled|relayed|forwarded|finished|success|succeeded)$`)
+	stateName = regexp.MustCompile(`(^|_)(status|state|stage|phase|send|ack|archived|deleted|` +
+		facts.SentWords + `|` + facts.DoneWords + `)(_|$)`)
+	doneValue = regexp.MustCompile(`^(sent|done|ok|acked|published|processed|delivered|dispatched|` +
+		`completed?|handled|relayed|forwarded|finished|success|succeeded)$`)
 	// contentName is a column that describes the event, and not what has become of it.
-	contentName = regexp.MustCompile(`(^|_)(created|updated|modified|occurred|inserted|enqueued|scheduled|expires|tenant|region|trace(parent|state)?|tracing\w*)(_|$)|` +
-		`(type|kind|name|key|version|topic|destination|channel|source|subject|context|priority|address|concurrency|(aggregate|entity|correlation|causation|user|span|event)_?id)$`)
+	contentName = regexp.MustCompile(`(^|_)(created|updated|modified|occurred|inserted|enqueued|scheduled|expires|` +
+		`tenant|region|trace(parent|state)?|tracing\w*)(_|$)|` +
+		`(type|kind|name|key|version|topic|destination|channel|source|subject|context|priority|address|concurrency|` +
+		`(aggregate|entity|correlation|causation|user|span|event)_?id)$`)
 	wordBreak = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 )
 
-// waitingValues mark no row as published, whatever the column is.
+// waitingValues are the values that never mean "published", in whichever column they appear.
 const waitingValues = "'', '0', 'false', 'n', 'no', 'new', 'ready', 'pending', 'waiting', 'queued', 'scheduled', 'unsent', 'unpublished'"
 
-// fewValues is the most distinct values of a status.
+// fewValues is the largest number of distinct values with which a column still looks like a status.
 const fewValues = 10
 
-// findMarkers judges all unmapped columns by the rows that relays would publish. A search that
-// times out counts as a find: a missed row would be published again.
+// findMarkers returns the unmapped columns that may mark rows as published, judging by the rows
+// that relays would publish. A column whose search times out is included, because a missed row
+// would be published again.
 func findMarkers(ctx context.Context, db *facts.Session, f facts.Facts) (found []marker, _ error) {
 	if f.Adoption.IsChosen() || !f.Usable(f.Mapping.SentAt, f.Mapping.FailedAt, f.Mapping.Filter.Column) {
 		return nil, nil
@@ -148,14 +157,15 @@ func findMarkers(ctx context.Context, db *facts.Session, f facts.Facts) (found [
 
 func isTimeout(err error) bool { return err != nil && postgres.Classify(err).Overload }
 
-// requiredEvidence rises as a table is adopted, because its rows are then more likely to be a
-// backlog than a history.
+// requiredEvidence returns how sure a marker must be to block the table. The threshold rises as the
+// table is adopted, because its rows are then more likely to be a backlog than a history.
 func requiredEvidence(ctx context.Context, db *facts.Session, f facts.Facts) (evidence, error) {
 	m := f.Mapping
+	mayHaveAdoptionRecord := f.Crashes().Exists || f.Caller.IsRelay
 	switch {
 	case f.IsServed(), f.IsOfEarlierVersion():
 		return knownMarker, nil
-	case !f.Crashes().IsUsable() && (f.Crashes().Exists || f.Caller.IsRelay): // The record may be there, and another finding names the cause.
+	case mayHaveAdoptionRecord && !f.Crashes().IsUsable(): // Another finding says why the record cannot be read.
 		return knownMarker, nil
 	case f.Adoption.State == facts.AdoptionChecked:
 		return likelyMarker, nil
@@ -167,11 +177,12 @@ func requiredEvidence(ctx context.Context, db *facts.Session, f facts.Facts) (ev
 	if marked { // The previous publisher's marker is probably the mapped one.
 		return likelyMarker, err
 	}
-	if err != nil || len(f.Planned) == 0 || f.IsPlanned(m.CreatedAt) || !f.Usable(m.CreatedAt) {
+	hasCreationTime := !f.IsPlanned(m.CreatedAt) && f.Usable(m.CreatedAt)
+	if err != nil || len(f.Planned) == 0 || !hasCreationTime {
 		return possibleMarker, err
 	}
-	// The table lacks columns of relays, so the mark is the application's. That no row has it yet is
-	// suspicious only of old rows.
+	// The table still lacks columns of relays, so the sentAt column is the application's. No row
+	// has it set, which suggests another marker only if some rows are old.
 	isOld := fmt.Sprintf("(%s > statement_timestamp() - interval '1 hour') IS NOT TRUE", f.Layout.Columns.Time(m.CreatedAt))
 	old, err := facts.HasRow(ctx, db, f, facts.And(f.Unmarked(), isOld))
 	if old || isTimeout(err) {
@@ -203,8 +214,8 @@ func judgeColumn(ctx context.Context, db *facts.Session, f facts.Facts, c facts.
 	return marker{column: c}, evidenceOf(c.Name, shape, values), err
 }
 
-// hasUnmarkedRow searches the queued and the delayed rows of a table in use separately, because
-// each state has its own index.
+// hasUnmarkedRow says whether a row that relays would publish meets the condition. It searches the
+// queued and the delayed rows of a table in use separately, because each state has its own index.
 func hasUnmarkedRow(ctx context.Context, db *facts.Session, f facts.Facts, condition string) (bool, error) {
 	condition = facts.And(f.Unmarked(), condition)
 	due := f.Mapping.NextAttemptAt
@@ -237,20 +248,24 @@ const (
 	labelKind
 )
 
+// labelTypes are the types in which an application may store a status.
+var labelTypes = []string{"text", "character varying", "character", `"char"`, "citext", "enum", "smallint", "integer", "bigint", "numeric"}
+
 func kindOf(typeName string) typeKind {
 	switch {
 	case typeName == "boolean" || typeName == "bit":
 		return flagKind
 	case typeName == "date" || strings.HasPrefix(typeName, "timestamp"):
 		return timeKind
-	case slices.Contains([]string{"text", "character varying", "character", `"char"`, "citext", "enum", "smallint", "integer", "bigint", "numeric"}, typeName):
+	case slices.Contains(labelTypes, typeName):
 		return labelKind
 	}
 	return otherKind
 }
 
-// evidenceOf judges a column by its values other than NULL and waitingValues. A name only raises or
-// removes a doubt, so a column with an unknown name is still found.
+// evidenceOf rates how likely a column is to mark published rows, from its values other than NULL
+// and waitingValues. The name only adjusts the rating, so a column with an unknown name is still
+// found.
 func evidenceOf(name string, shape outbox.Column, values []string) evidence {
 	name = strings.ToLower(wordBreak.ReplaceAllString(name, "${1}_${2}"))
 	kind, isContent := kindOf(shape.Type), contentName.MatchString(name)
@@ -289,7 +304,8 @@ func DescribeRows(ctx context.Context, db *facts.Session, f facts.Facts, choice 
 	case counts.Unpublished == 0:
 		text = "No existing row will be published"
 	case choice == facts.SkipRows:
-		text = "Relays will not publish " + counts.unpublished() + ": schema apply marks them in " + quoted(m.SentAt) + ", and " + fateOfMarkedRows(f)
+		text = "Relays will not publish " + counts.unpublished() + ": schema apply marks them in " + quoted(m.SentAt) +
+			", and " + fateOfMarkedRows(f)
 	}
 	if counts.Published > 0 {
 		text += fmt.Sprintf(". Marked in %s already: %s; %s", quoted(m.SentAt), countRows(counts.Published, ""), fateOfMarkedRows(f))
@@ -328,8 +344,8 @@ func afterPublishing(f facts.Facts) string {
 	return "delete them " + retentionTime(f)
 }
 
-// fateOfMarkedRows depends on a retention window, because only that makes relays search for marked
-// rows.
+// fateOfMarkedRows tells the user whether rows that are marked as published stay or are deleted.
+// Relays search for such rows only if there is a retention window.
 func fateOfMarkedRows(f facts.Facts) string {
 	if f.Use.Retention == nil || f.DeletesAtOnce() {
 		return "they stay in the table"

@@ -24,7 +24,8 @@ func UniqueID(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding,
 	advice, statements, err := uniqueIDRemedy(ctx, db, f)
 	return []Finding{{
 		Code: problem.IDNotUnique, Severity: Blocking, Details: []string{"id"}, Advice: advice, Statements: statements,
-		Message: fmt.Sprintf("no primary key or unique index covers the values of %s, so a settle could change the wrong rows and would read the whole table", quoted(f.Mapping.ID)),
+		Message: fmt.Sprintf("no primary key or unique index covers the values of %s, "+
+			"so a settle could change the wrong rows and would read the whole table", quoted(f.Mapping.ID)),
 	}}, err
 }
 
@@ -40,7 +41,8 @@ func isUniqueKey(i facts.Index) bool {
 	return i.Unique && i.Valid && i.Predicate == "true" && len(i.Columns) == len(i.Keys)
 }
 
-// uniqueIDRemedy has a statement only where PostgreSQL can build a unique index.
+// uniqueIDRemedy says how to make the id unique. It returns a statement only if PostgreSQL can
+// build a unique index.
 func uniqueIDRemedy(ctx context.Context, db *facts.Session, f facts.Facts) (remedy string, statements []string, err error) {
 	m := f.Mapping
 	keys, err := db.QueryNames(ctx, f.Render("check_partition_keys", nil), f.TableOID())
@@ -49,7 +51,8 @@ func uniqueIDRemedy(ctx context.Context, db *facts.Session, f facts.Facts) (reme
 	case err != nil:
 		return "", nil, err
 	case len(keys) > 1 || slices.ContainsFunc(keys, func(name string) bool { return !suitsPartitionKey(f, name) }):
-		return "partition the table by one plain column beside the id (" + list(outbox.SupportedTypes("partition_key")) + "), or give each partition a fleet of its own", nil, nil
+		return "partition the table by one plain column beside the id (" + list(outbox.SupportedTypes("partition_key")) +
+			"), or give each partition a fleet of its own", nil, nil
 	case len(keys) == 1 && keys[0] != m.PartitionKey:
 		return fmt.Sprintf("map columns.partitionKey to %s, by which the table is partitioned", quoted(keys[0])), nil, nil
 	case f.Layout.Columns[m.ID].Virtual != "" || f.Layout.Columns[m.PartitionKey].Virtual != "":
@@ -66,11 +69,13 @@ func uniqueIDRemedy(ctx context.Context, db *facts.Session, f facts.Facts) (reme
 	return "add a unique index" + compositeKeyRemedy(f), []string{fmt.Sprintf("%s ON %s (%s);", create, f.Table.SQL(), f.UniqueKey())}, nil
 }
 
-// compositeKeyRemedy offers a unique key of the id and one more column.
+// compositeKeyRemedy suggests mapping the partition key if the id is unique together with one more
+// column. Otherwise it returns "".
 func compositeKeyRemedy(f facts.Facts) string {
 	for _, i := range f.Indexes {
 		id := slices.Index(i.Columns, f.Mapping.ID)
-		if isUniqueKey(i) && len(i.Columns) == 2 && id >= 0 && suitsPartitionKey(f, i.Columns[1-id]) {
+		isPairWithID := len(i.Columns) == 2 && id >= 0
+		if isUniqueKey(i) && isPairWithID && suitsPartitionKey(f, i.Columns[1-id]) {
 			return fmt.Sprintf(", or map columns.partitionKey to %s, with which the id is unique", quoted(i.Columns[1-id]))
 		}
 	}
@@ -81,8 +86,8 @@ func suitsPartitionKey(f facts.Facts, name string) bool {
 	return slices.Contains(outbox.SupportedTypes("partition_key"), f.Layout.Columns[name].Type)
 }
 
-// NullableID covers what a unique index does not. By shard, a row that no settle finds is published
-// for ever.
+// NullableID blocks if the id or the partition key may be NULL, which a unique index allows. A
+// settle would not find such a row, so claims by shard would publish it again and again.
 func NullableID(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	if !f.Usable(f.Mapping.ID, f.Mapping.PartitionKey) || !hasUniqueID(f) {
 		return nil, nil
@@ -98,7 +103,8 @@ func NullableID(ctx context.Context, db *facts.Session, f facts.Facts) ([]Findin
 	}}, nil
 }
 
-// RisingNumber adds the remedy for a column that does not rise with every insert.
+// RisingNumber blocks if the column that orders events does not rise with every insert, and gives
+// the remedy.
 func RisingNumber(f facts.Facts) []Finding {
 	cause := f.OrderProblem()
 	if cause == nil {
@@ -137,7 +143,9 @@ func SequenceOrder(wasReadable bool) Query {
 		if f.IsUnnumbered() {
 			return nil, nil
 		}
-		if s := f.Layout.Sequence; wasReadable && !s.HasPosition() && !s.Computed && s.Name != "" {
+		s := f.Layout.Sequence
+		lacksGrant := s.Name != "" && !s.Computed && !s.HasPosition()
+		if wasReadable && lacksGrant {
 			return []Finding{{
 				Code: problem.PermissionDenied, Severity: Blocking, Details: []string{"sequence"},
 				Message: "the role lacks SELECT on sequence " + s.Name + ", by which the relay verifies the order of keys",
@@ -169,22 +177,25 @@ func sequenceBehind(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fi
 	found := Finding{Code: cause.Code, Severity: Blocking, Details: cause.Details, Message: cause.Error(), Advice: renumberByHand}
 	possible, err := canRenumber(ctx, db, f)
 	if possible {
-		found.Advice = "move the sequence above the highest number and renumber the rows inserted since it fell behind; setval alone leaves those out of order"
+		found.Advice = "move the sequence above the highest number and renumber the rows inserted since it fell behind; " +
+			"setval alone leaves those out of order"
 		found.Statements = []string{ddl.Renumber(f, renumbersAll(f.Mapping))}
 	}
 	if !f.Column(f.Mapping.Order()).Identity { // GENERATED ALWAYS refuses the application's numbers.
-		found.Advice = "if the application supplies this number, as Hibernate does with a sequence of its own, the next insert breaks the order again: " +
+		found.Advice = "if the application supplies this number, as Hibernate does with a sequence of its own, " +
+			"the next insert breaks the order again: " +
 			"map columns.sequence to a new name, and schema apply adds that column. Otherwise " + found.Advice
 	}
 	return []Finding{found}, err
 }
 
-// isSequenceBehind reads only a sample if the relays' own query cannot run, or would read the table
-// once per shard. A periodic check also leaves that query to the store, unless the primary key
-// bounds it.
+// isSequenceBehind says whether an unpublished row has a number above the sequence's position. It
+// reads only a sample if the relays' own query cannot run, or would read the table once per shard.
+// A periodic check also reads a sample, unless the primary key bounds that query.
 func isSequenceBehind(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
 	isBounded := f.Mapping.ByShard() && !numbersMayRepeat(f.Mapping)
-	searchesAll := len(f.Planned) == 0 && (isBounded || !f.Caller.IsPeriodic())
+	isAffordable := isBounded || !f.Caller.IsPeriodic()
+	searchesAll := len(f.Planned) == 0 && isAffordable
 	if searchesAll && f.Mapping.ByShard() {
 		claims, err := facts.FindEquivalentIndex(ctx, db, f, f.StoreSQL().Indexes(f.Layout)[0])
 		if err != nil {
@@ -199,8 +210,8 @@ func isSequenceBehind(ctx context.Context, db *facts.Session, f facts.Facts) (bo
 	return db.Search(ctx, behind)
 }
 
-// repeatedNumbers keeps blocking after a sequence has caught up by itself, which it can where the
-// column is not unique.
+// repeatedNumbers blocks if unpublished rows share a number. If the column is not unique, a
+// restarted sequence can catch up by itself, and sequenceBehind then no longer notices it.
 func repeatedNumbers(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	if !f.Use.Order.ByKey || !numbersMayRepeat(f.Mapping) {
 		return nil, nil
@@ -210,7 +221,8 @@ func repeatedNumbers(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 	}
 	found := Finding{
 		Code: problem.SequenceBehind, Severity: Blocking, Details: []string{"sequence"}, Advice: renumberByHand,
-		Message: fmt.Sprintf("unpublished rows have the same number in column %s: its sequence was restarted or not restored", quoted(f.Mapping.Order())),
+		Message: fmt.Sprintf("unpublished rows have the same number in column %s: its sequence was restarted or not restored",
+			quoted(f.Mapping.Order())),
 	}
 	possible, err := canRenumber(ctx, db, f)
 	if possible && renumbersAll(f.Mapping) {
@@ -220,21 +232,26 @@ func repeatedNumbers(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 	return []Finding{found}, err
 }
 
+// numbersMayRepeat says whether two rows can have the same number in the column that orders events.
 func numbersMayRepeat(m outbox.Mapping) bool {
-	return m.Order() != m.ID || m.ByShard() && m.PartitionKey != ""
+	return m.Order() != m.ID || (m.ByShard() && m.PartitionKey != "")
 }
 
 // renumbersAll says whether a repair gives every unpublished row a new number, and not only the
 // late ones. Where numbers may repeat, a low one can belong to an old row as well as to a new one.
 func renumbersAll(m outbox.Mapping) bool { return m.ByShard() && numbersMayRepeat(m) }
 
-// canRenumber needs the time of creation, which alone tells new rows from old ones, and no foreign
-// key, which would refuse a new id.
+// canRenumber says whether a statement can repair the rows' numbers. That needs each row's time of
+// creation, which alone tells new rows from old ones, and no foreign key, which would refuse a new
+// id.
 func canRenumber(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
 	references, err := facts.ForeignKeys(ctx, db, f)
 	created := f.Mapping.CreatedAt
-	if err != nil || !f.HasColumn(created) || len(references) > 0 || f.Layout.Sequence.Computed {
+	if err != nil {
 		return false, err
+	}
+	if !f.HasColumn(created) || len(references) > 0 || f.Layout.Sequence.Computed {
+		return false, nil
 	}
 	if f.Layout.Columns[created].NotNull {
 		return true, nil
@@ -243,7 +260,7 @@ func canRenumber(ctx context.Context, db *facts.Session, f facts.Facts) (bool, e
 	return !lacksTime, err
 }
 
-// UnverifiedSequence says where relays cannot tell whether the numbers rise.
+// UnverifiedSequence warns if relays cannot verify that the numbers that order events rise.
 func UnverifiedSequence(f facts.Facts) []Finding {
 	found := Finding{
 		Code: problem.SequenceUnverified, Severity: Warning, Details: []string{"sequence"},
@@ -253,24 +270,28 @@ func UnverifiedSequence(f facts.Facts) []Finding {
 	case f.IsUnnumbered():
 		return nil
 	case sequence.Computed:
-		found.Message = "the numbers that order events are computed from sequence " + sequence.Name + ", so relays cannot tell whether it is behind"
+		found.Message = "the numbers that order events are computed from sequence " + sequence.Name +
+			", so relays cannot tell whether it is behind"
 	case sequence.Name != "" && !sequence.Readable:
-		found.Message = "the role may not read sequence " + sequence.Name + ": if it is behind, as after a restore, the order of keys breaks unnoticed"
+		found.Message = "the role may not read sequence " + sequence.Name +
+			": if it is behind, as after a restore, the order of keys breaks unnoticed"
 		if f.Mapping.ByShard() {
 			found.Message += "; the relays' work may also grow with dead rows"
 		}
 		found.Advice, found.Statements = "grant it", []string{ddl.GrantSequence(f.Table, sequence, f.Server.Role)}
 	case sequence.Increment > 1:
-		found.Message = "sequence " + sequence.Name + " has an increment above 1: an application that takes ids in blocks, as Hibernate does, breaks the order of keys"
+		found.Message = "sequence " + sequence.Name + " has an increment above 1: " +
+			"an application that takes ids in blocks, as Hibernate does, breaks the order of keys"
 	default:
 		return nil
 	}
 	return []Finding{found}
 }
 
-// CachedSequence warns of a sequence that hands out numbers in blocks. Claims by shard pass the
-// numbers that a session has in store, and only their periodic search finds such a row. With
-// ordering by key, RisingNumber blocks instead. Unordered claims in rows go by time.
+// CachedSequence warns of a sequence that hands out numbers in blocks. Claims by shard move past
+// the numbers that a session has cached, and only their periodic search finds such a row. With
+// ordering by key, RisingNumber blocks instead. Unordered claims in rows go by time and are not
+// affected.
 func CachedSequence(f facts.Facts) []Finding {
 	sequence := f.OrderSequence
 	if !f.Mapping.ByShard() || f.Use.Order.ByKey || sequence.Cache <= 1 {
@@ -284,8 +305,8 @@ func CachedSequence(f facts.Facts) []Finding {
 	}}
 }
 
-// ReusedSequence finds a sequence that is behind and breaks no order. It needs a table without a
-// blocking finding.
+// ReusedSequence warns of a sequence that is below the ids of published rows, because inserts fail
+// when it reaches them. It needs a table without a blocking finding.
 func ReusedSequence(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	sequence := f.Layout.Sequence
 	if !sequence.HasPosition() || f.Mapping.Order() != f.Mapping.ID { // Only the id has an index for its maximum.
@@ -326,7 +347,8 @@ func SequenceRange(ctx context.Context, db *facts.Session, f facts.Facts) (found
 		}
 		found = append(found, Finding{
 			Code: problem.SequenceRunsOut, Severity: Warning, Advice: advice,
-			Message: fmt.Sprintf("sequence %s has used four fifths of the numbers of column %s: the application's inserts will fail after %d",
+			Message: fmt.Sprintf("sequence %s has used four fifths of the numbers of column %s: "+
+				"the application's inserts will fail after %d",
 				n.Sequence.Name, quoted(n.Column), end),
 			Statements: append(statements, fmt.Sprintf("ALTER SEQUENCE %s AS bigint NO %s;", n.Sequence.Name, bound)),
 		})
@@ -343,9 +365,10 @@ func isMostlyUsed(ctx context.Context, db *facts.Session, f facts.Facts, n facts
 	if s.Increment < 0 {
 		search["Comparison"], search["Limit"] = "<=", n.Min+fifth
 	}
+	isIndexedID := n.Column == f.Mapping.ID && hasUniqueID(f)
 	switch {
 	case s.Readable:
-	case n.Column == f.Mapping.ID && n.IsNarrow() && f.Usable(n.Column) && hasUniqueID(f):
+	case isIndexedID && n.IsNarrow() && f.Usable(n.Column):
 		search["Relation"], search["Column"] = f.Target(), quoted(n.Column)
 	default:
 		return false, nil

@@ -39,11 +39,13 @@ func indexFinding(f facts.Facts, wanted sqlstore.Index, statements []string) Fin
 		found.Advice = "create it; writers are not blocked"
 	case !existing.Valid:
 		found.Code = problem.IndexInvalid
-		found.Message = fmt.Sprintf("index %s, for %s, is not valid: a CREATE INDEX CONCURRENTLY that made it has failed, or is under way", name, wanted.Serves)
+		found.Message = fmt.Sprintf("index %s, for %s, is not valid: "+
+			"a CREATE INDEX CONCURRENTLY that made it has failed, or is under way", name, wanted.Serves)
 		found.Advice = "drop and recreate it; writers are not blocked"
 	default:
 		found.Code = problem.IndexDifferent
-		found.Message = fmt.Sprintf("index %s, for %s, does not have the keys or the predicate that the statements need", name, wanted.Serves)
+		found.Message = fmt.Sprintf("index %s, for %s, does not have the keys or the predicate that the statements need",
+			name, wanted.Serves)
 		found.Advice = "create the right one, and drop the other unless something else uses it; writers are not blocked"
 		found.additive = len(f.Planned) > 0 || f.IsUnnumbered() // Unless the mapping has changed, the difference may be deliberate.
 	}
@@ -82,7 +84,8 @@ func KeyLength(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding
 	return []Finding{build, drop}, err
 }
 
-// limitingIndexes are looked for whatever the ordering is: an unused index rejects rows too.
+// limitingIndexes names the relays' indexes on the unhashed key, which limit the length of keys. It
+// ignores the ordering mode, because an unused index rejects rows too.
 func limitingIndexes(ctx context.Context, db *facts.Session, f facts.Facts) (names []string, _ error) {
 	key := f.Layout.Columns[f.Mapping.Key]
 	if !sqlstore.MayOverflowIndex(key) || key.Virtual != "" {
@@ -112,8 +115,9 @@ func VirtualKey(f facts.Facts) []Finding {
 	}
 	return []Finding{{
 		Code: problem.VirtualKey, Severity: Warning, Details: []string{"key"},
-		Message: fmt.Sprintf("the key %s is a virtual column: each claim computes it several times per row, and the indexes are on its expression", quoted(f.Mapping.Key)),
-		Advice:  "prefer a STORED column; after a change of the expression, drop the indexes by key and run schema apply",
+		Message: fmt.Sprintf("the key %s is a virtual column: "+
+			"each claim computes it several times per row, and the indexes are on its expression", quoted(f.Mapping.Key)),
+		Advice: "prefer a STORED column; after a change of the expression, drop the indexes by key and run schema apply",
 	}}
 }
 
@@ -123,7 +127,8 @@ func Plans(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, er
 	var unsuitable []string
 	for _, p := range f.StoreSQL().PlanChecks(f.Layout) {
 		lacksIndex := slices.ContainsFunc(f.MissingIndexes, func(i sqlstore.Index) bool { return slices.Contains(p.Indexes, i.Name) })
-		if lacksIndex || f.IsRefused(p.Name) || p.Name == "retention" && !f.Relation.MayDelete {
+		lacksGrant := p.Name == "retention" && !f.Relation.MayDelete
+		if lacksIndex || lacksGrant || f.IsRefused(p.Name) {
 			continue
 		}
 		plan, err := explain(ctx, db, f, p)
@@ -179,15 +184,21 @@ func parsePlan(text string) (planNode, error) {
 // sortsNoTable reports whether the node's input is an array parameter, or nothing because all
 // partitions are skipped.
 func (n planNode) sortsNoTable() bool {
-	return len(n.Plans) == 1 && (n.Plans[0].Kind == "Function Scan" || n.Plans[0].Kind == "Result" && len(n.Plans[0].Plans) == 0)
+	if len(n.Plans) != 1 {
+		return false
+	}
+	input := n.Plans[0]
+	readsNothing := input.Kind == "Result" && len(input.Plans) == 0
+	return input.Kind == "Function Scan" || readsNothing
 }
 
 // unboundedStep names a step whose cost grows with the table, or returns "".
 func (n planNode) unboundedStep(ordered bool) string {
+	isBitmapTableScan := strings.HasPrefix(n.Kind, "Bitmap") && n.Relation != ""
 	switch {
 	case n.Relation != "" && strings.HasPrefix(n.Relation, "pg_"):
 		return "" // The backlog query reads insert counters from the catalog.
-	case n.Kind == "Seq Scan" || strings.HasPrefix(n.Kind, "Bitmap") && n.Relation != "":
+	case n.Kind == "Seq Scan" || isBitmapTableScan:
 		return "a " + strings.ToLower(n.Kind)
 	case ordered && strings.HasSuffix(n.Kind, "Sort") && !n.sortsNoTable():
 		return "a sort"

@@ -13,8 +13,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
-// ShardLocks only warns of a foreign holder of shards, because relays still work on the other
-// shards.
+// ShardLocks warns if a session that is not a relay holds the locks of shards. It does not block,
+// because relays still work on the other shards.
 func ShardLocks(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	shard, session := shards.LockKeys(f.Table)
 	holders, err := db.QueryNames(ctx, f.Render("check_shard_locks", nil),
@@ -25,12 +25,14 @@ func ShardLocks(ctx context.Context, db *facts.Session, f facts.Facts) ([]Findin
 	return []Finding{{
 		Code: problem.ShardsLocked, Severity: Warning,
 		Message: "the events of some shards are not published, because a session that is not a relay holds their locks: " + list(holders),
-		Advice:  fmt.Sprintf("end the session by pg_terminate_backend, and keep its program from taking advisory locks with the first key %d", shard),
+		Advice: fmt.Sprintf("end the session by pg_terminate_backend, "+
+			"and keep its program from taking advisory locks with the first key %d", shard),
 	}}, nil
 }
 
-// JournalLocks only warns, because relays still work on the shards whose records are free. Of the
-// facts it needs only the journal.
+// JournalLocks warns of transactions that keep the journal or its records locked. It does not
+// block, because relays still work on the shards whose records are free. Of the facts it needs only
+// the journal.
 func JournalLocks(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	if !f.Journal().IsUsable() {
 		return nil, nil
@@ -47,14 +49,15 @@ func JournalLocks(ctx context.Context, db *facts.Session, f facts.Facts) ([]Find
 	return []Finding{{
 		Code: problem.ShardsLocked, Severity: Warning, Details: details,
 		Message: "the events of some shards are not published, because table " + f.Journal().SQL() + " is locked: " + list(descriptions),
-		Advice: "commit or roll back the transaction: a session by pg_terminate_backend, a prepared transaction by COMMIT PREPARED or ROLLBACK PREPARED. " +
+		Advice: "commit or roll back the transaction: a session by pg_terminate_backend, " +
+			"a prepared transaction by COMMIT PREPARED or ROLLBACK PREPARED. " +
 			"Leave a session alone that waits for a synchronous standby, and bring the standby back",
 	}}, nil
 }
 
 const (
-	// Relays lock records all the time, so a lock counts only if it lasts. A healthy settle may itself
-	// wait 2 s for a lock.
+	// lockPatience is how long a lock must last to be reported. Relays lock records all the time,
+	// and a healthy settle may itself wait 2 s for a lock.
 	lockPatience = 3 * time.Second
 	// lockReadInterval is the time between two readings. Under load the second one usually ends the
 	// check.
@@ -79,12 +82,14 @@ func lastingLocks(ctx context.Context, db *facts.Session, f facts.Facts) (locks 
 		isFirst := firstReadAt.IsZero()
 		isLast := !isFirst && time.Since(firstReadAt) >= lockPatience
 		earlierLockers, earlierLocks := lockers, locks
-		lockers, err = db.QueryNames(ctx, f.Render("check_journal_lockers", facts.Fragments{"Journal": f.Journal().SQL()}), pgx.StrictNamedArgs{"shards": shards.Count})
+		lockers, err = db.QueryNames(ctx, f.Render("check_journal_lockers", facts.Fragments{"Journal": f.Journal().SQL()}),
+			pgx.StrictNamedArgs{"shards": shards.Count})
 		if err != nil && !facts.IsExpressionError(err) { // A lock on the table also stops this query, and the next one finds it.
 			return nil, err
 		}
 		lockers = slices.DeleteFunc(lockers, func(xid string) bool { return !isFirst && !slices.Contains(earlierLockers, xid) })
-		locks, err = facts.QueryRows[journalLock](ctx, db, f.Render("check_journal_locks", nil), pgx.StrictNamedArgs{"journal_oid": f.Journal().OID, "xids": lockers})
+		locks, err = facts.QueryRows[journalLock](ctx, db, f.Render("check_journal_locks", nil),
+			pgx.StrictNamedArgs{"journal_oid": f.Journal().OID, "xids": lockers})
 		locks = slices.DeleteFunc(locks, func(lock journalLock) bool {
 			return !isFirst && !slices.ContainsFunc(earlierLocks, lock.isSameTransaction)
 		})

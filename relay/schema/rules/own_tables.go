@@ -33,15 +33,17 @@ func Journal(f facts.Facts) []Finding {
 	if journal.Unlogged {
 		found = append(found, Finding{
 			Code: problem.Unlogged, Severity: Blocking, Details: ownDetails[journal.Name],
-			Message: "table " + journal.SQL() + " is UNLOGGED: a crash or a fail-over of the server empties it, which causes duplicates that are not counted",
-			Advice:  "make it logged", Statements: []string{"ALTER TABLE " + journal.SQL() + " SET LOGGED;"},
+			Message: "table " + journal.SQL() + " is UNLOGGED: " +
+				"a crash or a fail-over of the server empties it, which causes duplicates that are not counted",
+			Advice: "make it logged", Statements: []string{"ALTER TABLE " + journal.SQL() + " SET LOGGED;"},
 		})
 	}
 	return found
 }
 
-// SecondJournal also warns of a journal without records of the outbox. Relays of earlier versions
-// choose a journal by its place, and a change of grants makes any relay choose anew.
+// SecondJournal warns of a journal beside the one that relays use, even if it has no records of
+// this outbox. Relays could switch to it: earlier versions choose a journal by its schema, and a
+// change of grants makes any relay choose anew.
 func SecondJournal(f facts.Facts) []Finding {
 	second := f.Related.SecondJournal
 	if !second.Exists {
@@ -64,7 +66,8 @@ func SecondJournal(f facts.Facts) []Finding {
 	}}
 }
 
-// AuditTable warns early, before a replay is needed.
+// AuditTable warns if the table that records replays is missing or unusable, so that the user can
+// fix it before a replay is needed.
 func AuditTable(f facts.Facts) (all []Finding) {
 	audit := f.Audit()
 	if f.Mapping.RecordsFailed() && needsFix(f, audit) {
@@ -75,7 +78,8 @@ func AuditTable(f facts.Facts) (all []Finding) {
 	if fix := liftRestrictions(f.Server.Role, audit.Table, f.Related.AuditRestrictions, facts.OwnPrivileges[audit.Name]...); fix != nil {
 		all = append(all, Finding{
 			Code: problem.AuditTableMissing, Severity: Warning, Advice: rowSecurityAdvice, Statements: fix,
-			Message: "row security applies to the role on table " + audit.SQL() + ", which records replays: a replay may fail, or requeue an event twice",
+			Message: "row security applies to the role on table " + audit.SQL() +
+				", which records replays: a replay may fail, or requeue an event twice",
 		})
 	}
 	return all
@@ -116,12 +120,15 @@ func requireOwnTable(f facts.Facts, table facts.OwnTable, purpose, ifMissing str
 	return []Finding{found}
 }
 
-// needsFix leaves a missing USAGE on the outbox's schema to Columns.
+// needsFix says whether the table is missing or the role lacks a grant for it. A missing USAGE on
+// the outbox's schema does not count, because the rule Columns reports that.
 func needsFix(f facts.Facts, table facts.OwnTable) bool {
-	return !table.Granted || !table.MayUseSchema && table.Schema != f.Table.Schema
+	lacksSchemaUsage := !table.MayUseSchema && table.Schema != f.Table.Schema
+	return !table.Granted || lacksSchemaUsage
 }
 
-// ownTableFinding ends its message with purpose and, if there is no such table, with ifMissing.
+// ownTableFinding returns the finding for a relayfleet_* table that is missing or lacks grants. It
+// ends its message with purpose and, if there is no such table, with ifMissing.
 func ownTableFinding(f facts.Facts, table facts.OwnTable, purpose, ifMissing string) Finding {
 	grant := ddl.GrantOwnTable(f.Table, table.Table, f.Server.Role)
 	if table.Exists {
@@ -144,7 +151,8 @@ func ownTableFinding(f facts.Facts, table facts.OwnTable, purpose, ifMissing str
 	}
 }
 
-// droppedByORM ends the message about a missing object, because a relay that stops logs no advice.
+// droppedByORM returns a hint that an ORM may have dropped a missing object. The hint goes into the
+// finding's message, because a blocked relay does not log the advice.
 func droppedByORM(f facts.Facts, fix string) string {
 	if len(f.Planned) > 0 { // Relays have never served a table that lacks columns.
 		return ""

@@ -9,16 +9,18 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// OtherPreset finds a table whose preset claims in the other way than the settings do. The default
-// preset depends on the version of the resource or the settings file, so a user gets here by
-// changing only that version. hasChosenRows says that the user is deciding about the existing rows.
+// OtherPreset blocks if the table was made for claims by shard and the settings claim in rows, or
+// the reverse. The default preset depends on the version of the resource or the settings file, so
+// changing only that version can cause this. hasChosenRows says that the user is deciding about the
+// existing rows.
 func OtherPreset(hasChosenRows bool) Rule {
 	return func(f facts.Facts) []Finding {
 		switch preset := fittingPresetInRows(f); {
 		case !f.Mapping.ByShard() && isQueueTable(f):
 			return presetMismatch(f, string(settings.PresetQueue), "has no status column", "")
 		case f.Use.Preset == string(settings.PresetQueue) && preset != "" && !isMovedToShards(f, hasChosenRows):
-			return presetMismatch(f, preset, "keeps its claims in rows", `. To claim this table by shard on purpose, also set mapping.columns.status to ""`)
+			return presetMismatch(f, preset, "keeps its claims in rows",
+				`. To claim this table by shard on purpose, also set mapping.columns.status to ""`)
 		}
 		return nil
 	}
@@ -27,16 +29,18 @@ func OtherPreset(hasChosenRows bool) Rule {
 func presetMismatch(f facts.Facts, preset, trait, alternative string) []Finding {
 	return []Finding{{
 		Code: problem.PresetMismatch, Severity: Blocking, Details: []string{preset},
-		Message: fmt.Sprintf("the settings have preset %s, but table %s has the columns of preset %s, which %s", f.Use.Preset, f.Table.SQL(), preset, trait),
-		Advice:  "set mapping.preset to " + preset + alternative,
+		Message: fmt.Sprintf("the settings have preset %s, but table %s has the columns of preset %s, which %s",
+			f.Use.Preset, f.Table.SQL(), preset, trait),
+		Advice: "set mapping.preset to " + preset + alternative,
 	}}
 }
 
-// isQueueTable is false if the table has a claim column of the mapping, because then it only lacks
-// the others.
+// isQueueTable says whether the table looks like that of preset Queue. A table with a claim column
+// of the mapping does not, because it merely lacks the other claim columns.
 func isQueueTable(f facts.Facts) bool {
 	_, missing := countColumns(f, settings.PresetQueue.Mapping())
-	return missing == 0 && !f.HasColumn(f.Mapping.Status) && !f.HasColumn(f.Mapping.LeaseUntil) && fittingPresetInRows(f) == ""
+	hasClaimColumn := f.HasColumn(f.Mapping.Status) || f.HasColumn(f.Mapping.LeaseUntil)
+	return missing == 0 && !hasClaimColumn && fittingPresetInRows(f) == ""
 }
 
 // fittingPresetInRows returns the preset that is most like the table, of those whose claim columns
@@ -46,7 +50,8 @@ func fittingPresetInRows(f facts.Facts) (best string) {
 	var bestScore int
 	for _, name := range settings.Presets() {
 		m := settings.Preset(name).Mapping()
-		if !f.HasColumn(m.Status) || !f.HasColumn(m.LeaseUntil) || !f.HasColumn(m.Generation) && !f.HasColumn(m.ClaimToken) {
+		canIdentifyClaim := f.HasColumn(m.Generation) || f.HasColumn(m.ClaimToken)
+		if !f.HasColumn(m.Status) || !f.HasColumn(m.LeaseUntil) || !canIdentifyClaim {
 			continue
 		}
 		if present, missing := countColumns(f, m); best == "" || present-missing > bestScore {
@@ -67,11 +72,15 @@ func countColumns(f facts.Facts, m outbox.Mapping) (present, missing int) {
 	return present, missing
 }
 
-// isMovedToShards says whether the user has asked for claims by shard on a table that keeps its
-// columns for claims in rows. A record of relays and a choice about the rows can be left over from
-// another table or mapping, so they count only if the user has also prepared the state columns,
-// which no preset with claims in rows has in the form that claims by shard need.
+// isMovedToShards says whether the user has deliberately switched a table from claims in rows to
+// claims by shard. Signs of adoption can be left over from another table or mapping, so they count
+// only if the state columns also suit claims by shard. In a preset with claims in rows, they do so
+// only after the user has changed them.
 func isMovedToShards(f facts.Facts, hasChosenRows bool) bool {
-	isAdopted := hasChosenRows || f.Adoption.State != "" || f.IsServed() || f.IsOfEarlierVersion()
-	return f.Use.OmitsStatus || isAdopted && len(StateColumns(f)) == 0
+	if f.Use.OmitsStatus {
+		return true
+	}
+	hasTraceOfRelays := f.Adoption.State != "" || f.IsServed() || f.IsOfEarlierVersion()
+	isAdopted := hasChosenRows || hasTraceOfRelays
+	return isAdopted && len(StateColumns(f)) == 0
 }

@@ -39,8 +39,8 @@ func DeleteGrant(f facts.Facts) []Finding {
 
 const rowSecurityAdvice = "give the role a policy USING (true) and exempt it from restrictive policies, or give it BYPASSRLS"
 
-// RowSecurity accepts row security if the role may read and mark every row. The policies of a
-// partition do not count, because relays name only its parent.
+// RowSecurity blocks if row security may keep the role from reading or updating some rows. The
+// policies of a partition do not count, because relays name only its parent.
 func RowSecurity(f facts.Facts) []Finding {
 	fix := liftRestrictions(f.Server.Role, f.Table, f.Restrictions, "SELECT", "UPDATE")
 	if fix == nil {
@@ -48,12 +48,13 @@ func RowSecurity(f facts.Facts) []Finding {
 	}
 	return []Finding{{
 		Code: problem.RowSecurity, Severity: Blocking, Advice: rowSecurityAdvice, Statements: fix,
-		Message: "row security applies to the role: policies decide which events it sees, and those that it does not see are never published",
+		Message: "row security applies to the role: policies decide which events it sees, " +
+			"and those that it does not see are never published",
 	}}
 }
 
-// liftRestrictions returns nil if none of the commands is restricted. It prefers a policy, which
-// opens the table to no other role.
+// liftRestrictions returns the statements that exempt the role from row security, or nil if none of
+// the commands is restricted. It prefers a policy, which opens the table to no other role.
 func liftRestrictions(role string, table outbox.Table, restrictions []facts.Restriction, commands ...string) (fix []string) {
 	policy := quoted(sqlstore.ObjectName(role, "_all_rows")) + " ON " + table.SQL()
 	for _, r := range restrictions {
@@ -68,9 +69,10 @@ func liftRestrictions(role string, table outbox.Table, restrictions []facts.Rest
 	return fix
 }
 
-// SearchPath only warns: a database created before PostgreSQL 15 grants CREATE on schema public to
-// all roles. Relays do not choose a search_path themselves, because the application's triggers
-// would inherit it.
+// SearchPath warns if other roles may create objects in a schema on the search path. It does not
+// block, because a database created before PostgreSQL 15 grants CREATE on schema public to all
+// roles. Relays do not choose a search_path themselves, because the application's triggers would
+// inherit it.
 func SearchPath(f facts.Facts) []Finding {
 	var descriptions, statements []string
 	for _, grant := range f.Related.SearchPathGrants {
@@ -117,8 +119,9 @@ func grantee(role string) string {
 	return quoted(role)
 }
 
-// DefaultGrants warns because a role that may insert can publish to any topic, and one that may
-// read sees the payloads.
+// DefaultGrants warns if default privileges give other roles access to the outbox or the relays'
+// own tables. A role that may insert can publish to any topic, and one that may read sees the
+// payloads.
 func DefaultGrants(f facts.Facts) []Finding {
 	var roles, statements []string
 	for _, grant := range f.Related.DefaultGrants {
@@ -134,16 +137,22 @@ func DefaultGrants(f facts.Facts) []Finding {
 		Code: problem.DefaultGrants, Severity: Warning, Statements: statements,
 		Message: "default privileges let other roles read or write the outbox or the relays' own tables: " + list(roles) +
 			". A role that may insert into the outbox can publish any event",
-		Advice: "revoke the privileges of each role that neither the application nor the relays use; a role of the application needs only INSERT and SELECT",
+		Advice: "revoke the privileges of each role that neither the application nor the relays use; " +
+			"a role of the application needs only INSERT and SELECT",
 	}}
 }
 
-// isIntended guesses, because the catalog does not say which role is the application's: one that
-// logs in and inserts, if it is the only writer or can change no event.
+// isIntended guesses whether a grant is for the relays or the application. The catalog does not say
+// which role is the application's, so it accepts one that logs in and inserts, if that role is the
+// only writer or can change no event.
 func isIntended(g facts.DefaultGrant, relayRole string) bool {
 	if len(g.Logins) == 0 || slices.Contains(facts.WebRoles, g.Role) {
 		return false
 	}
+	if slices.Contains(g.Logins, relayRole) {
+		return true
+	}
+	mayInsert := slices.Contains(g.OnOutbox, "INSERT")
 	mayChange := slices.ContainsFunc(g.OnOutbox, func(p string) bool { return p != "SELECT" && p != "INSERT" })
-	return slices.Contains(g.Logins, relayRole) || slices.Contains(g.OnOutbox, "INSERT") && (!g.HasOtherWriters || !mayChange)
+	return mayInsert && (!g.HasOtherWriters || !mayChange)
 }

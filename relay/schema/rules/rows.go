@@ -19,19 +19,24 @@ func UnclaimableRows(f facts.Facts) (found []Finding) {
 	if n := f.Queue.WithoutLease; n > 0 {
 		found = append(found, Finding{
 			Code: problem.RowsWithoutLease, Severity: Warning, Details: []string{"status", "lease_until"},
-			Message: rowsHave(n, "claimed ") + " no lease. Relays skip such rows: they are abandoned, or a poller without leases is sending them",
-			Advice:  "stop other pollers of this table, then give the rows a lease; relays claim them when it expires",
+			Message: rowsHave(n, "claimed ") + " no lease. " +
+				"Relays skip such rows: they are abandoned, or a poller without leases is sending them",
+			Advice: "stop other pollers of this table, then give the rows a lease; relays claim them when it expires",
 			Statements: []string{
-				fmt.Sprintf("UPDATE %s SET %s = %s + interval '15 minutes' WHERE %s AND %s IS NULL;", table, lease, f.Layout.Columns.Stamp(m.LeaseUntil), claimed, lease),
+				fmt.Sprintf("UPDATE %s SET %s = %s + interval '15 minutes' WHERE %s AND %s IS NULL;",
+					table, lease, f.Layout.Columns.Stamp(m.LeaseUntil), claimed, lease),
 			},
 		})
 	}
 	if n := f.Queue.WithoutDueTime; n > 0 {
 		found = append(found, Finding{
 			Code: problem.RowsWithoutDueTime, Severity: Warning, Details: []string{"next_attempt_at"},
-			Message:    rowsHave(n, "waiting ") + " no due time, and such rows are never claimed",
-			Advice:     "make them due, and let the application write the time or leave it to the column's default",
-			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s AND %s IS NULL;", table, due, f.Layout.Columns.Stamp(m.NextAttemptAt), waiting, due)},
+			Message: rowsHave(n, "waiting ") + " no due time, and such rows are never claimed",
+			Advice:  "make them due, and let the application write the time or leave it to the column's default",
+			Statements: []string{
+				fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s AND %s IS NULL;",
+					table, due, f.Layout.Columns.Stamp(m.NextAttemptAt), waiting, due),
+			},
 		})
 	}
 	if n := f.Queue.StrayLeases; n > 0 {
@@ -74,9 +79,9 @@ func unclaimedCondition(f facts.Facts) string {
 	return fmt.Sprintf("%s = %s", f.Status(), literal(m.Ready))
 }
 
-// ZeroSentTimes finds an application that inserts its events as published. No probe of claims by
-// shard sees such rows as eligible. It samples by the primary key, because no index has the
-// published rows.
+// ZeroSentTimes warns of rows with a zero time instead of NULL in sentAt. Claims by shard treat
+// them as published, so they never show in the backlog. It samples by the primary key, because no
+// index has the published rows.
 func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	m := f.Mapping
 	if f.Layout.Columns.IsFlag(m.SentAt) || m.PartitionKey != "" {
@@ -92,8 +97,9 @@ func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fin
 	}
 	return []Finding{{
 		Code: problem.RowsWithoutDueTime, Severity: Warning,
-		Message: "new rows have a zero time, such as the year 1, in " + quoted(m.SentAt) + ". Relays treat them as published, and never claim them",
-		Advice:  "let the application write NULL or leave the column out; then set it to NULL in the rows that were never published",
+		Message: "new rows have a zero time, such as the year 1, in " + quoted(m.SentAt) +
+			". Relays treat them as published, and never claim them",
+		Advice: "let the application write NULL or leave the column out; then set it to NULL in the rows that were never published",
 	}}, nil
 }
 
@@ -108,7 +114,8 @@ func VanishingRows(last *facts.Counters) Query {
 		}
 		now := f.Counters()
 		inserted, updated, deleted := now.Inserted-last.Inserted, now.Updated-last.Updated, now.Deleted-last.Deleted
-		if inserted <= 0 || updated != 0 || deleted*10 < inserted*9 || deleted*10 > inserted*11 { // More deletes are a purge of old rows.
+		deletesMatchInserts := deleted*10 >= inserted*9 && deleted*10 <= inserted*11 // More deletes are a purge of old rows.
+		if inserted <= 0 || updated != 0 || !deletesMatchInserts {
 			return nil, nil
 		}
 		if isEmpty, err := isQueueEmpty(ctx, db, f); !isEmpty {
@@ -120,7 +127,8 @@ func VanishingRows(last *facts.Counters) Query {
 		}
 		return []Finding{{
 			Code: problem.RowsVanish, Severity: Warning,
-			Message: fmt.Sprintf("since the last check %s %s inserted and %d deleted, none was ever claimed, and none waits: the application deletes the rows that it inserts",
+			Message: fmt.Sprintf("since the last check %s %s inserted and %d deleted, none was ever claimed, and none waits: "+
+				"the application deletes the rows that it inserts",
 				countRows(inserted, ""), verb, deleted),
 			Advice: "configure the application to keep its rows; outbox libraries for CDC delete them in the inserting transaction",
 		}}, nil
@@ -131,8 +139,8 @@ func isQueueEmpty(ctx context.Context, db *facts.Session, f facts.Facts) (bool, 
 	if !f.Queue.HasIndexes {
 		return f.Queue.IsEmpty, nil
 	}
-	// A relay searches only a sample of the table, which could miss the waiting rows. So this search
-	// runs as that of a command does.
+	// Search the whole table, as a command does. A relay would search only a sample, which could
+	// miss the waiting rows.
 	f.Caller.IsRelay = false
 	queued, err := facts.HasRow(ctx, db, f, f.Waiting())
 	return !queued && err == nil, err

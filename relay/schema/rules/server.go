@@ -30,16 +30,20 @@ func AsynchronousCommit(f facts.Facts) []Finding {
 	if f.Server.SynchronousCommit != "off" {
 		return nil
 	}
-	if f.Mapping.ByShard() { // There is no statement for the role, because these relays choose the setting of their own commits.
+	// This finding offers no ALTER ROLE, because relays that claim by shard set synchronous_commit
+	// for their own commits.
+	if f.Mapping.ByShard() {
 		return []Finding{{
 			Code: problem.AsynchronousCommit, Severity: Warning,
-			Message: "synchronous_commit is off: if the application commits so too, relays can publish an event whose transaction a server crash loses",
-			Advice:  "set it on for the server, or for the roles of the application and the relays",
+			Message: "synchronous_commit is off: if the application commits so too, " +
+				"relays can publish an event whose transaction a server crash loses",
+			Advice: "set it on for the server, or for the roles of the application and the relays",
 		}}
 	}
 	return []Finding{{
 		Code: problem.AsynchronousCommit, Severity: Warning,
-		Message:    "synchronous_commit is off: a server crash loses the latest outcomes, and those events are published again. Claims stay durable",
+		Message: "synchronous_commit is off: a server crash loses the latest outcomes, " +
+			"and those events are published again. Claims stay durable",
 		Advice:     "set it on for the relay's role, as that role or as an administrator",
 		Statements: []string{"ALTER ROLE " + quoted(f.Server.Role) + " SET synchronous_commit = on;"},
 	}}
@@ -56,8 +60,8 @@ func Pooling(_ context.Context, db *facts.Session, f facts.Facts) ([]Finding, er
 	return nil, db.Pool().SharedSessionError()
 }
 
-// sameDuration tries each unit, because PostgreSQL prints a setting in the largest unit that
-// divides it.
+// sameDuration says whether a setting as PostgreSQL shows it equals the configured duration. It
+// tries each unit, because PostgreSQL prints a setting in the largest unit that divides it.
 func sameDuration(shown string, configured time.Duration) bool {
 	for unit, length := range map[string]time.Duration{
 		"ms": time.Millisecond, "s": time.Second, "min": time.Minute, "h": time.Hour, "d": 24 * time.Hour,
@@ -69,8 +73,8 @@ func sameDuration(shown string, configured time.Duration) bool {
 	return shown == "0" && configured == 0
 }
 
-// MissingStandby blocks while a commit of a relay waits, so that claims stay stopped until the
-// standby is back. Each claim would leave another waiting session behind.
+// MissingStandby reports a missing synchronous standby. It blocks while a commit of a relay waits
+// for the standby, because each further claim would leave another waiting session behind.
 func MissingStandby(f facts.Facts) []Finding {
 	if !f.Standbys.AreMissing() {
 		return nil
@@ -79,11 +83,18 @@ func MissingStandby(f facts.Facts) []Finding {
 	if len(f.Standbys.WaitingRelays) > 0 && commitsSynchronously {
 		severity = Blocking
 	}
-	return []Finding{{Code: problem.StandbyMissing, Severity: severity, Details: f.Standbys.Details(), Message: f.Standbys.Describe(), Advice: postgres.StandbyAdvice}}
+	return []Finding{{
+		Code:     problem.StandbyMissing,
+		Severity: severity,
+		Details:  f.Standbys.Details(),
+		Message:  f.Standbys.Describe(),
+		Advice:   postgres.StandbyAdvice,
+	}}
 }
 
-// ConnectionLimit is for the user, whose check needs only one connection. A relay meets the limit
-// by itself.
+// ConnectionLimit blocks if the role or the database allows fewer connections than a relay needs.
+// Only a user's check runs it: that check needs just one connection, whereas a relay runs into the
+// limit by itself.
 func ConnectionLimit(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	if f.Use.Pooling == settings.PoolingTransaction {
 		return nil, nil
@@ -98,8 +109,9 @@ func ConnectionLimit(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 	}
 	return []Finding{{
 		Code: problem.DatabaseFailed, Severity: Blocking,
-		Message: fmt.Sprintf("the role or the database has CONNECTION LIMIT %d, and a relay cannot work with fewer than %d connections", limits[0], needed),
-		Advice:  "raise the limit: each relay uses up to eight connections under load",
+		Message: fmt.Sprintf("the role or the database has CONNECTION LIMIT %d, and a relay cannot work with fewer than %d connections",
+			limits[0], needed),
+		Advice: "raise the limit: each relay uses up to eight connections under load",
 	}}, nil
 }
 
@@ -139,7 +151,8 @@ func OldSnapshots(old SnapshotAge) Query {
 		return []Finding{{
 			Code: problem.OldSnapshot, Severity: Warning,
 			Message: "VACUUM cannot remove dead rows, because of " + list(descriptions),
-			Advice:  "release the snapshot: a session by its pid, a prepared transaction by ROLLBACK PREPARED, an abandoned slot by pg_drop_replication_slot; a standby by hot_standby_feedback",
+			Advice: "release the snapshot: a session by its pid, a prepared transaction by ROLLBACK PREPARED, " +
+				"an abandoned slot by pg_drop_replication_slot; a standby by hot_standby_feedback",
 		}}, nil
 	}
 }

@@ -34,7 +34,7 @@ func RefusedStatements(ctx context.Context, db *facts.Session, f facts.Facts) (a
 		if err != nil {
 			return nil, err
 		}
-		if found.Severity != Blocking { // The codes of causes are no warnings.
+		if found.Severity != Blocking { // The more specific codes are only for blocking findings.
 			found.Code = problem.StatementRefused
 		}
 		all = append(all, found)
@@ -49,11 +49,14 @@ func causeOf(f facts.Facts, r facts.Refusal) string {
 	return postgres.Classify(r.Err).Error()
 }
 
-// severityOf lets a fleet publish until it needs the statement. The user's check does not wait for
-// that.
+// severityOf says whether a refused statement blocks relays or only warns. If just some events need
+// the statement, a relay publishes until it runs into the error, whereas a user's check blocks at
+// once.
 func severityOf(f facts.Facts, r facts.Refusal) Severity {
 	switch {
-	case r.Need == facts.ForNoEvent, r.MayMarkInstead && (sqlstore.IsCausedByRow(r.Err) || sqlstore.IsCausedByTrigger(r.Err)):
+	case r.Need == facts.ForNoEvent:
+		return Warning
+	case r.MayMarkInstead && (sqlstore.IsCausedByRow(r.Err) || sqlstore.IsCausedByTrigger(r.Err)):
 		return Warning
 	case r.Need == facts.ForEveryEvent, f.Caller.IsUser(), r.IsMet:
 		return Blocking
@@ -93,12 +96,14 @@ func explainPublications(ctx context.Context, db *facts.Session, f facts.Facts, 
 	lacking, err := facts.WithoutReplicaIdentity(ctx, db, table)
 	found.Code, found.Statements = problem.ReplicaIdentityMissing, setReplicaIdentities(lacking)
 	found.Message += " Publications of the table: " + list(publications)
-	found.Advice = "let the publication publish only inserts, or change the replica identity: a row filter may use only its columns, and a column list must have them all"
+	found.Advice = "let the publication publish only inserts, or change the replica identity: " +
+		"a row filter may use only its columns, and a column list must have them all"
 	return found, err
 }
 
-// UntriedStatements tells the user that nothing is proven. A relay learns from its own statements
-// whether the lock lasts.
+// UntriedStatements warns the user that a lock or overload has kept the check from trying the
+// statements of relays. A relay needs no such warning, because its own statements show whether the
+// lock lasts.
 func UntriedStatements(f facts.Facts) []Finding {
 	if f.Contention == nil {
 		return nil

@@ -12,8 +12,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
-// MissingTable says what has the table's name instead, or how to create the table. payload is the
-// type of a new table's payload, or empty for that of the preset.
+// MissingTable blocks if the table does not exist. The finding says which other object has its
+// name, or how to create it. payload is the type of a new table's payload, or empty for that of the
+// preset.
 func MissingTable(payload string) Query {
 	return func(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 		if f.Exists() {
@@ -23,7 +24,12 @@ func MissingTable(payload string) Query {
 		if err != nil {
 			return nil, err
 		}
-		found := Finding{Code: problem.TableMissing, Severity: Blocking, Message: "there is no table " + f.Table.SQL(), Advice: "create it, or name another"}
+		found := Finding{
+			Code:     problem.TableMissing,
+			Severity: Blocking,
+			Message:  "there is no table " + f.Table.SQL(),
+			Advice:   "create it, or name another",
+		}
 		switch {
 		case holder.Kind != "":
 			found.Message, found.Advice = fmt.Sprintf("%s is %s, and relays need a table", f.Table.SQL(), holder.Kind), "name a table"
@@ -47,8 +53,8 @@ func MissingTable(payload string) Query {
 	}
 }
 
-// WhyNotCreated names the settings that the table of the preset does not fit. The mapping must have
-// such a setting.
+// WhyNotCreated explains why schema apply cannot create the table, by naming the settings that
+// differ from the preset. At least one must differ.
 func WhyNotCreated(o facts.Outbox) string {
 	var keys []string
 	for _, role := range o.ChangedRoles() {
@@ -57,7 +63,7 @@ func WhyNotCreated(o facts.Outbox) string {
 	return "only the table of a preset can be created, and the mapping differs from preset " + o.Use.Preset + " in " + list(keys)
 }
 
-// maxLeaves bounds the statements for a table of many partitions.
+// maxLeaves is the most partitions for which one finding lists statements.
 const maxLeaves = 20
 
 // Unlogged warns of a table or partitions that a crash empties.
@@ -93,14 +99,15 @@ func ChildTables(f facts.Facts) []Finding {
 		Advice:  "no action is needed if they hold copies; if they are partitions that receive the events, map columns.partitionKey",
 	}
 	if f.Mapping.PartitionKey != "" {
-		found.Message = "columns.partitionKey is mapped, so rows of tables that inherit from the table are published too: " + list(f.Relation.Children)
+		found.Message = "columns.partitionKey is mapped, so rows of tables that inherit from the table are published too: " +
+			list(f.Relation.Children)
 		found.Advice = "if they are partitions, give each the table's indexes; if they hold copies, end that by ALTER TABLE ... NO INHERIT"
 	}
 	return []Finding{found}
 }
 
-// maxReadPartitions follows from the lock table, which has 64 entries for a connection. A statement
-// takes about seven locks for each partition.
+// maxReadPartitions is the most partitions that a claim may read without a warning. A statement
+// takes about seven locks for each, and the server's lock table has 64 entries per connection.
 const maxReadPartitions = 32
 
 // ManyPartitions warns if each claim reads too many partitions.
@@ -109,15 +116,18 @@ func ManyPartitions(f facts.Facts) []Finding {
 	if read <= maxReadPartitions {
 		return nil
 	}
-	advice := "drop or detach old partitions once all their events are published, or use fewer and larger ones. Only claims by shard skip empty partitions"
+	advice := "drop or detach old partitions once all their events are published, or use fewer and larger ones. " +
+		"Only claims by shard skip empty partitions"
 	if f.Mapping.ByShard() {
 		advice = "drop or detach old partitions once all their events are published, or use fewer and larger ones. " +
 			"Relays skip a partition whose file is empty, which takes a VACUUM (TRUNCATE) " +
-			"after its last row is deleted, if the table is partitioned on one level by adjacent ranges of a time, number or UUID in columns.partitionKey"
+			"after its last row is deleted, " +
+			"if the table is partitioned on one level by adjacent ranges of a time, number or UUID in columns.partitionKey"
 	}
 	return []Finding{{
 		Code: problem.ManyPartitions, Severity: Warning, Advice: advice,
-		Message: fmt.Sprintf("each claim plans, locks and searches %d of the table's %d partitions, which costs processor time and can fill the server's lock table",
+		Message: fmt.Sprintf("each claim plans, locks and searches %d of the table's %d partitions, "+
+			"which costs processor time and can fill the server's lock table",
 			read, len(f.Leaves)),
 	}}
 }
@@ -127,7 +137,8 @@ func Autovacuum(f facts.Facts) []Finding {
 	const maxDeadRows, million = 50_000, 1_000_000 // That many dead rows are tolerated in a table of a million rows.
 	var statements []string
 	for _, l := range f.Leaves {
-		if (!l.Vacuumed || l.Scale*million+l.Threshold > maxDeadRows) && len(statements) < maxLeaves {
+		vacuumsTooRarely := !l.Vacuumed || l.Scale*million+l.Threshold > maxDeadRows
+		if vacuumsTooRarely && len(statements) < maxLeaves {
 			statements = append(statements, ddl.TuneAutovacuum(l.Table()))
 		}
 	}
@@ -136,22 +147,26 @@ func Autovacuum(f facts.Facts) []Finding {
 	}
 	return []Finding{{
 		Code: problem.AutovacuumSlow, Severity: Warning, Statements: statements, additive: true,
-		Message: "autovacuum is off for the table, or its threshold is too high: every event leaves dead rows behind, and claims slow down with them",
-		Advice:  "set a fixed threshold and no cost delay; the server's autovacuum_naptime limits how often it runs",
+		Message: "autovacuum is off for the table, or its threshold is too high: " +
+			"every event leaves dead rows behind, and claims slow down with them",
+		Advice: "set a fixed threshold and no cost delay; the server's autovacuum_naptime limits how often it runs",
 	}}
 }
 
-// Truncation only suggests the option, because tables of earlier versions lack it and serve well.
-// Of the own tables, only the journal and the crash table gather enough dead rows to be truncated.
+// Truncation suggests turning vacuum_truncate off. It does not warn, because tables of earlier
+// versions work well without that. Of the relays' own tables, only the journal and the crash table
+// gather enough dead rows to be truncated.
 func Truncation(f facts.Facts) []Finding {
 	var statements []string
 	for _, l := range f.Leaves {
-		if l.TruncatesByDefault && (f.Caller.IsOwner || len(statements) < maxLeaves) {
+		mayListMore := f.Caller.IsOwner || len(statements) < maxLeaves // Apply must fix every partition.
+		if l.TruncatesByDefault && mayListMore {
 			statements = append(statements, ddl.DisableTruncation(l.Table()))
 		}
 	}
 	for _, own := range []facts.OwnTable{f.Journal(), f.Crashes()} {
-		if own.TruncatesByDefault && (own.MayAlter || !f.Caller.IsOwner) {
+		wouldFailInApply := f.Caller.IsOwner && !own.MayAlter
+		if own.TruncatesByDefault && !wouldFailInApply {
 			statements = append(statements, ddl.DisableTruncation(own.Table))
 		}
 	}
@@ -160,8 +175,9 @@ func Truncation(f facts.Facts) []Finding {
 	}
 	return []Finding{{
 		Code: problem.VacuumTruncates, Severity: Info, Statements: statements, additive: true,
-		Message: "autovacuum may truncate the table or the relays' own tables under an exclusive lock, which can stop a standby's replay and cancel a pg_dump there",
-		Advice:  "turn truncation off; schema apply does it while writers go on",
+		Message: "autovacuum may truncate the table or the relays' own tables under an exclusive lock, " +
+			"which can stop a standby's replay and cancel a pg_dump there",
+		Advice: "turn truncation off; schema apply does it while writers go on",
 	}}
 }
 
@@ -193,7 +209,9 @@ func setReplicaIdentities(tables []facts.PublishedTable) (statements []string) {
 	return statements
 }
 
-// Subscriptions only warns, because relays may be meant to run on the subscriber alone.
+// Subscriptions warns if logical replication fills the table, because relays on both sides would
+// publish events twice. It does not block, because relays may be meant to run on the subscriber
+// alone.
 func Subscriptions(f facts.Facts) []Finding {
 	if len(f.Related.Subscriptions) == 0 {
 		return nil
@@ -202,7 +220,8 @@ func Subscriptions(f facts.Facts) []Finding {
 		Code: problem.TableSubscribed, Severity: Warning,
 		Message: "logical replication fills the table, by subscription " + list(f.Related.Subscriptions) +
 			": if relays also serve the publisher's table, events are published twice, and the count of events in doubt misses that",
-		Advice: "run relays on one side only. For an upgrade, stop the publisher's relays, let the subscription catch up, and drop it before relays start here",
+		Advice: "run relays on one side only. " +
+			"For an upgrade, stop the publisher's relays, let the subscription catch up, and drop it before relays start here",
 	}}
 }
 

@@ -55,12 +55,13 @@ func RefusingTriggers(ctx context.Context, db *facts.Session, f facts.Facts) ([]
 		Code: problem.StatementRefused, Severity: Warning,
 		Message: "a waiting row cannot be marked as published: " + cmp.Or(postgres.GuardReason(err), postgres.Classify(err).Error()) +
 			". Triggers on that UPDATE: " + list(f.Related.UpdateTriggers),
-		Advice: "let the triggers accept the writes of relays and return NEW; a function that writes to another table needs a grant there, or SECURITY DEFINER",
+		Advice: "let the triggers accept the writes of relays and return NEW; " +
+			"a function that writes to another table needs a grant there, or SECURITY DEFINER",
 	}}, nil
 }
 
-// untriedTriggers warns if triggers could refuse both the DELETE and the UPDATE. UpdateTriggers
-// covers a table that keeps rows.
+// untriedTriggers warns of triggers on both DELETE and UPDATE that could not be tried, because no
+// row waits. If the table keeps published rows, UpdateTriggers warns instead.
 func untriedTriggers(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	if !f.DeletesAtOnce() {
 		return nil, nil
@@ -90,7 +91,8 @@ func rowTrial(f facts.Facts) []postgres.Read {
 				assignments = append(assignments, quoted(column)+" = "+write.values[column])
 			}
 		}
-		reads = append(reads, postgres.NewRead(f.Render("check_trial_row", facts.Fragments{"Condition": row, "Assignments": list(assignments), "State": write.state})))
+		values := facts.Fragments{"Condition": row, "Assignments": list(assignments), "State": write.state}
+		reads = append(reads, postgres.NewRead(f.Render("check_trial_row", values)))
 		row = writtenRow
 	}
 	return reads
@@ -98,13 +100,14 @@ func rowTrial(f facts.Facts) []postgres.Read {
 
 // rowWrite is an UPDATE on a row's way from waiting to published.
 type rowWrite struct {
-	// values are by column. An unmapped column has no name.
+	// values maps each column to its new value in SQL. The key "" stands for unmapped columns, and
+	// is skipped.
 	values map[string]string
 	// state is the condition that holds afterwards.
 	state string
 }
 
-// rowWrites lead a waiting row to the state of a published one that is kept.
+// rowWrites returns the UPDATEs by which relays turn a waiting row into a published one.
 func rowWrites(f facts.Facts) []rowWrite {
 	m, shape, published := f.Mapping, f.Layout.Columns, "NOT ("+f.Unpublished()+")"
 	if m.ByShard() {
@@ -119,8 +122,8 @@ func rowWrites(f facts.Facts) []rowWrite {
 	return []rowWrite{{claim, claimedCondition(f)}, {settle, published}}
 }
 
-// WakeTriggerDenied warns in every wake-up mode of a trigger that fails inserts, because it fires
-// in every mode.
+// WakeTriggerDenied warns if the wake-up trigger fails inserts because a writer may not call its
+// functions. It ignores the wake-up mode, because the trigger fires in every mode.
 func WakeTriggerDenied(f facts.Facts) []Finding {
 	if !f.WakeTrigger.Enabled || len(f.DeniedFunctions) == 0 {
 		return nil
@@ -132,8 +135,8 @@ func WakeTriggerDenied(f facts.Facts) []Finding {
 	}}
 }
 
-// RelaysPoll says why relays do not use the wake-up trigger although they would. The causes that no
-// DDL removes come first.
+// RelaysPoll says why relays poll although they are configured to use the wake-up trigger. The
+// causes that no DDL removes come first.
 func RelaysPoll(f facts.Facts) []Finding {
 	const pollingIsSafe = "nothing needs to be done: an event waits up to 125 ms longer"
 	var cause string
@@ -148,7 +151,8 @@ func RelaysPoll(f facts.Facts) []Finding {
 		cause = "max_prepared_transactions is above 0, and a transaction that has notified cannot be prepared"
 		found.Advice = "if no application uses two-phase commit, set it to 0 for a lower latency"
 	case trigger.SynchronousStandby:
-		cause = "synchronous_standby_names is set, and a commit that has notified and waits for a standby would block all other commits that notify"
+		cause = "synchronous_standby_names is set, " +
+			"and a commit that has notified and waits for a standby would block all other commits that notify"
 		found.Advice = pollingIsSafe
 	case trigger.UnixSocket:
 		cause = "the connection reaches the server by a Unix socket, as through Cloud SQL's proxy or a pooler on the server's host, " +
@@ -159,15 +163,18 @@ func RelaysPoll(f facts.Facts) []Finding {
 		found.Advice = "end the session that has run LISTEN and stays in a transaction or reads nothing"
 	case !trigger.Enabled && len(denied) > 0:
 		cause = "the trigger relayfleet_wake is missing or disabled, and it would fail inserts: " + facts.DescribeDenied(denied)
-		found.Advice, found.Statements = "for a lower latency, grant it as a superuser, then add or enable the trigger", grantExecute(denied)
+		found.Advice = "for a lower latency, grant it as a superuser, then add or enable the trigger"
+		found.Statements = grantExecute(denied)
 	case !trigger.Exists:
 		cause = "it has no trigger relayfleet_wake"
 		found.Advice, found.Statements = "add it for a lower latency; schema apply does so", []string{ddl.WakeTrigger(f.Table)}
 	case !trigger.Enabled:
 		cause = "the trigger relayfleet_wake is disabled"
-		found.Advice, found.Statements = "enable it for a lower latency", []string{"ALTER TABLE " + f.Table.SQL() + " ENABLE TRIGGER relayfleet_wake;"}
+		found.Advice = "enable it for a lower latency"
+		found.Statements = []string{"ALTER TABLE " + f.Table.SQL() + " ENABLE TRIGGER relayfleet_wake;"}
 	case len(trigger.WithLockTimeout) > 0:
-		cause = "lock_timeout is set for " + list(trigger.WithLockTimeout) + ", and such a writer does not notify: its commit could time out. " +
+		cause = "lock_timeout is set for " + list(trigger.WithLockTimeout) +
+			", and such a writer does not notify: its commit could time out. " +
 			"Relays find its rows by polling"
 		found.Advice = "nothing needs to be done: an event waits up to 250 ms longer"
 	default:

@@ -7,7 +7,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// The comments of columns that both ways of claiming have.
+// These texts explain, in the suggested YAML, the columns that both ways of claiming have.
 const (
 	whyAttempts = "Relays count attempts here."
 	whyDue      = "When a refused event is tried again."
@@ -28,7 +28,8 @@ func (g *guesser) guessClaims(s state, id *Column, keyed bool) {
 		g.guessSequence(id)
 	}
 	if g.isDebezium() {
-		preset, why = settings.PresetDebezium, "The columns of Debezium's outbox event router. Records are the router's, in topic outbox.event.<aggregatetype>."
+		preset = settings.PresetDebezium
+		why = "The columns of Debezium's outbox event router. Records are the router's, in topic outbox.event.<aggregatetype>."
 		if !s.inRows() {
 			g.add(columnEntry("status", "", "The table has none, so it is claimed by shard."))
 		}
@@ -37,8 +38,8 @@ func (g *guesser) guessClaims(s state, id *Column, keyed bool) {
 	g.mapOrAdd("lastError", g.pick(errorNames, serves("last_error"), (*Column).startsNull), "last_error", whyError)
 }
 
-// guessShardClaims leaves the application's counter and retry time alone: relays would write NULL
-// and infinity there.
+// guessShardClaims maps the columns that claims by shard write. It leaves the application's counter
+// and retry time alone: relays would write NULL and infinity there.
 func (g *guesser) guessShardClaims(s state) {
 	var attempts, due *Column
 	if g.hasQueueColumns() {
@@ -60,8 +61,8 @@ func (g *guesser) hasQueueColumns() bool {
 	})
 }
 
-// mapDue asks before it lets relays ignore a due time with which the application has postponed
-// events.
+// mapDue maps the column nextAttemptAt. If the application postpones events by a due time that
+// relays cannot use, it asks the user before it lets relays ignore that time.
 func (g *guesser) mapDue(s state, usable *Column) {
 	const own = "next_attempt_at"
 	if usable != nil && s.delays {
@@ -72,13 +73,16 @@ func (g *guesser) mapDue(s state, usable *Column) {
 		g.mapOrAdd("nextAttemptAt", usable, own, whyDue)
 		return
 	}
-	problem := fmt.Sprintf("%s looks like a due time. Relays can wait for it only if it has a value in every row, as has the column that marks published rows.", scalar(s.due.Name))
+	problem := fmt.Sprintf("%s looks like a due time. "+
+		"Relays can wait for it only if it has a value in every row, as has the column that marks published rows.", scalar(s.due.Name))
 	if len(s.due.values()) == 0 || g.own(own) != nil {
 		g.note("%s They publish at once.", problem)
 		g.mapOrAdd("nextAttemptAt", nil, own, whyDue)
 		return
 	}
-	g.askColumn("nextAttemptAt", ownPrefix+own, fmt.Sprintf("%s Make both NOT NULL and suggest again, or write %s%s to publish every event at once.", problem, ownPrefix, own))
+	question := fmt.Sprintf("%s Make both NOT NULL and suggest again, or write %s%s to publish every event at once.",
+		problem, ownPrefix, own)
+	g.askColumn("nextAttemptAt", ownPrefix+own, question)
 }
 
 func (g *guesser) guessRowClaims(s state) {
@@ -114,10 +118,18 @@ func (g *guesser) guessRowClaims(s state) {
 func (g *guesser) guessRowOrdering(s state, id *Column, keyed bool) {
 	switch {
 	case keyed && !s.delays:
-		g.add(Entry{Key: "ordering.mode", Value: string(settings.OrderKey), Why: "The events of a key keep their order. A failed one blocks the later ones."})
+		g.add(Entry{
+			Key:   "ordering.mode",
+			Value: string(settings.OrderKey),
+			Why:   "The events of a key keep their order. A failed one blocks the later ones.",
+		})
 		g.guessSequence(id)
 	case keyed:
-		g.add(Entry{Key: "ordering.mode", Value: string(settings.OrderNone), Why: "With Key, a postponed event would block the later ones of its key."})
+		g.add(Entry{
+			Key:   "ordering.mode",
+			Value: string(settings.OrderNone),
+			Why:   "With Key, a postponed event would block the later ones of its key.",
+		})
 		fallthrough
 	default:
 		if g.isDebezium() {
@@ -126,21 +138,32 @@ func (g *guesser) guessRowOrdering(s state, id *Column, keyed bool) {
 	}
 }
 
-// isQueue: the table has signs of a reader, but neither old rows nor a place to mark a row. So that
-// reader must delete rows.
+// isQueue guesses whether the table's present reader deletes the rows that it has sent. Such a
+// table has a due time or an attempt counter, but neither old rows nor a column that marks
+// published ones.
 func (g *guesser) isQueue(s state) bool {
 	for _, c := range []*Column{s.status, s.flag, s.sentTime} {
 		if c != nil && !c.isOwn() {
 			return false
 		}
 	}
-	signs := where(g.table.Columns, func(c *Column) bool { return !c.isOwn() && (c == s.due || c.isInteger() && g.isNamed(counterNames)(c)) })
+	signs := where(g.table.Columns, func(c *Column) bool {
+		if c.isOwn() {
+			return false
+		}
+		countsAttempts := c.isInteger() && g.isNamed(counterNames)(c)
+		return c == s.due || countsAttempts
+	})
 	return len(signs) > 0 && len(g.possibleMarks()) == 0 && !g.hasOldRow(s)
 }
 
 func (g *guesser) guessRetention(s state) {
 	if !g.isQueue(s) {
-		g.add(Entry{Key: "retention.policy", Value: string(settings.RetentionKeep), Why: "Published rows stay. With Delete, relays delete them, the old ones too."})
+		g.add(Entry{
+			Key:   "retention.policy",
+			Value: string(settings.RetentionKeep),
+			Why:   "Published rows stay. With Delete, relays delete them, the old ones too.",
+		})
 		return
 	}
 	g.add(Entry{
@@ -155,12 +178,13 @@ func (g *guesser) guessRetention(s state) {
 var (
 	// localNow is a default that gives a column without a zone the local time of the inserting
 	// session.
-	localNow = regexp.MustCompile(`^(?:(?:now|(?:clock|statement|transaction)_timestamp)\(\)|(?:CURRENT_TIMESTAMP|LOCALTIMESTAMP)(?:\(\d\))?)$`)
-	utcZone  = regexp.MustCompile(`(?i)^(?:etc/)?(?:utc|uct|gmt|universal|zulu)?0?$`)
+	localNow = regexp.MustCompile(`^(?:(?:now|(?:clock|statement|transaction)_timestamp)\(\)|` +
+		`(?:CURRENT_TIMESTAMP|LOCALTIMESTAMP)(?:\(\d\))?)$`)
+	utcZone = regexp.MustCompile(`(?i)^(?:etc/)?(?:utc|uct|gmt|universal|zulu)?0?$`)
 )
 
-// mapDelay maps a due time of the application. In local time, every event would be late or early by
-// the zone's offset.
+// mapDelay maps the column by which the application postpones events. If its default is local time,
+// the user must change that first, or every event would be late or early by the zone's offset.
 func (g *guesser) mapDelay(c *Column) {
 	g.mapColumn("nextAttemptAt", c, "Looks like a due time. Relays send nothing before it, and move it for a retry.")
 	if c.Type != "timestamp without time zone" || !localNow.MatchString(c.Default) || utcZone.MatchString(g.table.Zone) {

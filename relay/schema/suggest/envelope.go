@@ -22,7 +22,8 @@ var (
 	keyMembers     = words(`.*(?:partition(?:id|key)|(?:kafka|message|record)key)`)
 )
 
-const unpackAdvice = "Generated columns unpack it: run this and suggest again. It rewrites the table, and an INSERT fails from then on if the column is not JSON."
+const unpackAdvice = "Generated columns unpack it: run this and suggest again. " +
+	"It rewrites the table, and an INSERT fails from then on if the column is not JSON."
 
 // findEnvelope returns a question if the payload column does not seem to be the record's value, and
 // SQL that would help.
@@ -39,17 +40,18 @@ func (g *guesser) findEnvelope(payload, headers, key *Column) (question string, 
 		return name + " holds an envelope around the value. " + unpackAdvice, sql
 	}
 	if member := commonMember(headers, keyMembers); key == nil && member != "" {
-		return fmt.Sprintf("The key is the member %s of %s. %s Run the second statement only if consumers expect headers and payload together in one JSON value.",
+		return fmt.Sprintf("The key is the member %s of %s. %s "+
+			"Run the second statement only if consumers expect headers and payload together in one JSON value.",
 			scalar(member), scalar(headers.Name), unpackAdvice), g.keyInHeadersSQL(payload, headers, member)
 	}
 	return "", nil
 }
 
-// serializedObject starts the output of Java's, PHP's and Ruby's own serializers.
+// serializedObject matches the start of what Java's, PHP's and Ruby's own serializers write.
 var serializedObject = regexp.MustCompile(`^(?:rO0AB|O:\d+:\\?"|--- !ruby/)`)
 
-// opaqueFormat describes a payload that wraps the value in a way that SQL cannot read. Plain Avro
-// or Protobuf is none.
+// opaqueFormat describes the payload's format if it wraps the value in a way that SQL cannot
+// unpack. Otherwise it returns "", also for plain Avro or Protobuf.
 func (g *guesser) opaqueFormat(payload *Column) string {
 	values := payload.values()
 	every := func(test func(string) bool) bool { return len(values) > 0 && all(values, test) }
@@ -70,7 +72,9 @@ func (g *guesser) opaqueFormat(payload *Column) string {
 }
 
 func isBinary(value string) bool {
-	return strings.ContainsFunc(value, func(r rune) bool { return r < '\t' }) || len(value) < maxValueLength && !utf8.ValidString(value)
+	hasControlBytes := strings.ContainsFunc(value, func(r rune) bool { return r < '\t' })
+	isWhole := len(value) < maxValueLength // A value that was cut may end within a character.
+	return hasControlBytes || (isWhole && !utf8.ValidString(value))
 }
 
 func isListOfEnvelopes(value string) bool {
@@ -80,7 +84,8 @@ func isListOfEnvelopes(value string) bool {
 
 func (g *guesser) unpackSQL(payload *Column) (sql []string) {
 	body, headers, topic := commonMember(payload, bodyMembers), commonMember(payload, headersMembers), commonMember(payload, topicMembers)
-	if body == "" || headers == "" && topic == "" {
+	hasMetadata := headers != "" || topic != ""
+	if body == "" || !hasMetadata {
 		return nil
 	}
 	member := func(operator, name string) string {
@@ -108,11 +113,14 @@ func (g *guesser) unpackSQL(payload *Column) (sql []string) {
 	return sql
 }
 
-// keyInHeadersSQL wraps with jsonb_object, because jsonb_build_object is not immutable.
+// keyInHeadersSQL returns the DDL of two generated columns: the key, taken from the headers, and a
+// payload that includes the headers. It uses jsonb_object, because jsonb_build_object is not
+// immutable.
 func (g *guesser) keyInHeadersSQL(payload, headers *Column, member string) []string {
 	return []string{
 		g.generatedSQL("key", "text", fmt.Sprintf("%s::json ->> %s", headers.sql(), postgres.Literal(member))),
-		g.generatedSQL("payload", "jsonb", fmt.Sprintf("jsonb_set(jsonb_object(ARRAY['payload', %s::text]), '{headers}', COALESCE(%s::jsonb, '{}'))",
+		g.generatedSQL("payload", "jsonb", fmt.Sprintf(
+			"jsonb_set(jsonb_object(ARRAY['payload', %s::text]), '{headers}', COALESCE(%s::jsonb, '{}'))",
 			payload.sql(), headers.sql())),
 	}
 }
@@ -161,7 +169,8 @@ func memberValues(c *Column, name string) (found []string) {
 	return found
 }
 
-// members reads a JSON object as far as it goes. A member whose value was cut is nil.
+// members returns the members of a JSON object that may be truncated. A member whose value was cut
+// off is nil.
 func members(object string) map[string]json.RawMessage {
 	found := map[string]json.RawMessage{}
 	decoder := json.NewDecoder(strings.NewReader(object))

@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// These read expressions as PostgreSQL prints them.
+// These patterns match parts of SQL expressions as PostgreSQL prints them.
 var (
 	constantExpression = regexp.MustCompile(`^\(*(?:'((?:[^']|'')*)'|(-?\d+|true|false))(?:\)*::[^()']+(?:\(\d+\))?)*\)*$`)
-	// token matches quoted names and words too, so that digits and quotes within them are skipped.
+	// token matches a constant or a comparison operator. It also matches quoted names and words, so
+	// that digits and quotes within them are skipped.
 	token = regexp.MustCompile(`'((?:[^']|'')*)'|"(?:[^"]|"")*"|[\pL_][\pL\w$]*|(\d+)|[<>~!]`)
 )
 

@@ -5,22 +5,29 @@ import (
 	"slices"
 )
 
-// guessFilter keeps relays from publishing and marking the rows of another reader.
+// guessFilter suggests a filter if a column seems to name each row's recipient, so that relays do
+// not publish and mark the rows of another reader.
 func (g *guesser) guessFilter() {
-	c := g.pick(recipientNames, serves("filter"), func(c *Column) bool { return c.NotNull || len(c.Sample) > 0 && !c.hasNull() })
+	isAlwaysFilled := func(c *Column) bool { return c.NotNull || (len(c.Sample) > 0 && !c.hasNull()) }
+	c := g.pick(recipientNames, serves("filter"), isAlwaysFilled)
 	if c == nil {
 		return
 	}
 	filter := func(values string) string { return fmt.Sprintf("{column: %s, values: [%s]}", scalar(c.Name), values) }
 	values := knownValues(c)
 	if len(values) == 1 {
-		g.add(Entry{Key: "mapping.filter", Value: filter(scalar(values[0])), Why: "The column seems to name each row's recipient, and this is the only value " +
-			"found. Rows with another value are left alone and not published. Remove this line to serve all rows."})
+		g.add(Entry{
+			Key:   "mapping.filter",
+			Value: filter(scalar(values[0])),
+			Why: "The column seems to name each row's recipient, and this is the only value found. " +
+				"Rows with another value are left alone and not published. Remove this line to serve all rows.",
+		})
 		return
 	}
 	e := Entry{
 		Key: "mapping.filter", Value: filter(""), Kind: Question, assumed: filter("unknown"),
-		Why: "The column seems to name each row's recipient. Which values belong in Kafka? Relays leave the other rows alone. Remove this line to serve all rows.",
+		Why: "The column seems to name each row's recipient. Which values belong in Kafka? " +
+			"Relays leave the other rows alone. Remove this line to serve all rows.",
 	}
 	if len(values) > 0 {
 		e.Why += " Found: " + valueList(values) + "."

@@ -33,7 +33,7 @@ func Guess(t Table, topic string) (Suggestion, error) {
 	return g.Suggestion, nil
 }
 
-// guesser gives each column at most one role.
+// guesser builds the suggestion for one table. It gives each column at most one role.
 type guesser struct {
 	Suggestion
 	table  Table
@@ -81,7 +81,7 @@ func (g *guesser) pick(n names, tests ...func(*Column) bool) *Column {
 	return g.take(g.candidates(n, tests...))
 }
 
-// own returns a column that an earlier suggestion has had added, or nil.
+// own returns the column relay_NAME, which was added after an earlier suggestion, or nil.
 func (g *guesser) own(name string) *Column { return g.table.column(ownPrefix + name) }
 
 func (g *guesser) add(e Entry) { g.Entries = append(g.Entries, e) }
@@ -101,7 +101,7 @@ func (g *guesser) mapColumn(role string, c *Column, why string) {
 	g.add(columnEntry(role, c.Name, why))
 }
 
-// mapOrOmit says that the table lacks the column if c is nil.
+// mapOrOmit maps the role to c, or to "" if c is nil.
 func (g *guesser) mapOrOmit(role string, c *Column, why string) {
 	if c == nil {
 		g.add(columnEntry(role, "", "No column looks like it."))
@@ -110,7 +110,8 @@ func (g *guesser) mapOrOmit(role string, c *Column, why string) {
 	g.mapColumn(role, c, why)
 }
 
-// mapOrAdd names a column for schema apply to add if c is nil.
+// mapOrAdd maps the role to the column relay_OWNNAME if that exists, or else to c. If c is nil too,
+// it names the former for schema apply to add.
 func (g *guesser) mapOrAdd(role string, c *Column, ownName, why string) {
 	c = cmp.Or(g.own(ownName), c)
 	switch c {
@@ -121,7 +122,7 @@ func (g *guesser) mapOrAdd(role string, c *Column, ownName, why string) {
 	}
 }
 
-// askColumn leaves a required column empty.
+// askColumn leaves the mapping of a required column empty, with a question for the user.
 func (g *guesser) askColumn(role, assumed, question string, sql ...string) {
 	e := columnEntry(role, "", question)
 	e.Kind, e.assumed, e.SQL = Question, scalar(assumed), sql

@@ -32,7 +32,8 @@ func (g *guesser) guessIdentity() *Column {
 func (g *guesser) checkPartitionKeys(s state) error {
 	for _, c := range []*Column{s.status, s.mark} {
 		if c != nil && slices.Contains(g.table.PartitionKeys, c.Name) {
-			return fmt.Errorf("the table cannot work: it is partitioned by %s, which relays write, and they find a row by its id and partition key. "+
+			return fmt.Errorf("the table cannot work: it is partitioned by %s, which relays write, "+
+				"and they find a row by its id and partition key. "+
 				"Partition it by a column that never changes, such as the time of the insert, or not at all", c.sql())
 		}
 	}
@@ -41,8 +42,8 @@ func (g *guesser) checkPartitionKeys(s state) error {
 
 func canBeID(c *Column) bool { return c.NotNull && serves("id")(c) }
 
-// findUniqueID prefers a key of one column. Relays also support a second one, as partitioned tables
-// need.
+// findUniqueID returns the id column of a unique key, and the key's other column if it has two, as
+// in a partitioned table. It prefers a key of one column.
 func (g *guesser) findUniqueID() (id, rest *Column) {
 	for _, key := range g.table.UniqueKeys {
 		if c := g.table.column(key[0]); len(key) == 1 && canBeID(c) {
@@ -52,7 +53,10 @@ func (g *guesser) findUniqueID() (id, rest *Column) {
 	for _, key := range where(g.table.UniqueKeys, func(key []string) bool { return len(key) == 2 }) {
 		for i := range key {
 			id, rest = g.table.column(key[i]), g.table.column(key[1-i])
-			if canBeID(id) && g.looksLikeID(id) && rest.NotNull && serves("partition_key")(rest) {
+			if !canBeID(id) || !g.looksLikeID(id) {
+				continue
+			}
+			if rest.NotNull && serves("partition_key")(rest) {
 				return id, rest
 			}
 		}
@@ -64,7 +68,8 @@ func (g *guesser) looksLikeID(c *Column) bool {
 	return c.Rising || g.isNamed(idNames)(c) || g.isNamed(eventIDNames)(c)
 }
 
-// requireUniqueID asks for the index or the column that the table lacks.
+// requireUniqueID chooses an id for a table without a usable unique key. It tells the user to
+// create the index, and also the column if none fits.
 func (g *guesser) requireUniqueID() *Column {
 	found := g.free(func(c *Column) bool {
 		return canBeID(c) && g.looksLikeID(c) && len(c.distinctValues()) == len(c.Sample)

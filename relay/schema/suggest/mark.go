@@ -14,19 +14,25 @@ func (g *guesser) guessMark(s state) {
 		return
 	}
 	name, isWaiting := scalar(s.mark.Name), func(row int) bool { return !s.mark.isSet(row) }
+	isSetInEveryRow := len(s.mark.Sample) > 0 && !s.mark.hasNull()
 	switch {
 	case s.mark.isTime() && s.mark.hasAge(func(seconds float64) bool { return seconds > g.zeroTimeAge() }):
-		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("Some rows have a zero time in %s, as Go and .NET write for no time. Relays take every time for "+
-			"published, so those events would be lost. Let the application write NULL, run this and suggest again.", name),
+		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("Some rows have a zero time in %s, as Go and .NET write for no time. "+
+			"Relays take every time for published, so those events would be lost. "+
+			"Let the application write NULL, run this and suggest again.", name),
 			fmt.Sprintf("UPDATE %s SET %s = NULL WHERE %[2]s < '1971-01-01';", g.table.SQL(), s.mark.sql()))
 	case len(s.rivals) > 0:
-		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("Which column marks a published row: %s? They disagree in some rows, and relays publish every row without the mark.",
+		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("Which column marks a published row: %s? "+
+			"They disagree in some rows, and relays publish every row without the mark.",
 			columnList(append([]*Column{s.mark}, s.rivals...))))
-	case s.created == nil && s.mark == s.sentTime && len(s.mark.Sample) > 0 && !s.mark.hasNull():
-		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("Every sampled row has a time in %s, and no other column looks like the time of the insert. "+
-			"Write %[1]s if it is NULL until a row is published, and %ssent_at if the application sets it with the insert.", name, ownPrefix))
+	case s.created == nil && s.mark == s.sentTime && isSetInEveryRow:
+		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("Every sampled row has a time in %s, "+
+			"and no other column looks like the time of the insert. "+
+			"Write %[1]s if it is NULL until a row is published, and %ssent_at if the application sets it with the insert.",
+			name, ownPrefix))
 	case !s.mark.isOwn() && g.looksUnused(s, isWaiting):
-		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("%s To go on, write %s, and give schema apply --existing-rows publish or --existing-rows skip.", unusedMark, name))
+		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf(
+			"%s To go on, write %s, and give schema apply --existing-rows publish or --existing-rows skip.", unusedMark, name))
 	default:
 		g.mapColumn("sentAt", s.mark, "Marks a published row. Relays publish every row without it, and set it."+g.waiting(isWaiting))
 	}
@@ -43,7 +49,8 @@ func (g *guesser) possibleMarks() []*Column {
 		if g.isNamed(markNames)(c) {
 			return true
 		}
-		return (c.isBoolean() || c.isTime() && !c.NotNull) && !g.isNamed(housekeepingNames)(c) && !g.isNamed(failedNames)(c)
+		hasMarkType := c.isBoolean() || (c.isTime() && !c.NotNull)
+		return hasMarkType && !g.isNamed(housekeepingNames)(c) && !g.isNamed(failedNames)(c)
 	})
 }
 
@@ -58,9 +65,11 @@ func (g *guesser) guessWithoutMark(s state) {
 		c := possible[unusable]
 		g.askColumn("sentAt", own, fmt.Sprintf("%s seems to mark published rows, but a mark must be a boolean or a timestamp. "+
 			"Stop the old publisher, run this and suggest again.", scalar(c.Name)),
-			g.addColumnSQL("sent_at", "timestamptz"), fmt.Sprintf("UPDATE %s SET %s = now() WHERE %s IS NOT NULL;", g.table.SQL(), own, c.sql()))
+			g.addColumnSQL("sent_at", "timestamptz"),
+			fmt.Sprintf("UPDATE %s SET %s = now() WHERE %s IS NOT NULL;", g.table.SQL(), own, c.sql()))
 	case len(possible) > 0:
-		g.askColumn("sentAt", own, fmt.Sprintf("Does one of these mark a published row: %s? Write its name. If none does, %s", columnList(possible), answer))
+		g.askColumn("sentAt", own, fmt.Sprintf("Does one of these mark a published row: %s? Write its name. If none does, %s",
+			columnList(possible), answer))
 	case g.table.sampledRows() > 0 && hasHistory && !g.isQueue(s):
 		g.askColumn("sentAt", own, "No column says which rows are published, and the table has rows that may be history. To go on, "+answer)
 	default:
@@ -72,14 +81,17 @@ func (g *guesser) guessWithoutMark(s state) {
 // historyAge is the age from which a row may be history and not backlog.
 const historyAge = time.Hour
 
-const unusedMark = "No sampled row is marked as published, although some are old. If the old publisher marked nothing, as readers of the WAL do, they would be published again."
+const unusedMark = "No sampled row is marked as published, although some are old. " +
+	"If the old publisher marked nothing, as readers of the WAL do, they would be published again."
 
-// looksUnused reports whether all sampled rows wait, and some for long.
+// looksUnused reports whether nothing seems to mark published rows: all sampled rows wait, although
+// some are old.
 func (g *guesser) looksUnused(s state, isWaiting func(row int) bool) bool {
 	return !g.anyRow(func(row int) bool { return !isWaiting(row) }) && g.hasOldRow(s)
 }
 
-// hasOldRow also reads a time of insert that is stored as seconds or milliseconds since 1970.
+// hasOldRow reports whether a sampled row is older than historyAge. It also reads a time of insert
+// that is stored as seconds or milliseconds since 1970.
 func (g *guesser) hasOldRow(s state) bool {
 	if s.created != nil {
 		return s.created.hasAge(func(seconds float64) bool { return seconds > historyAge.Seconds() })

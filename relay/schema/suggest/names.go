@@ -59,17 +59,22 @@ const encoded = `(?:json|data|text|bytes|blob|raw|string|bag|map)?`
 // The names of what a record is made of.
 var (
 	idNames      = nouns(`id|pk`, `uuid|guid|identifier`)
-	eventIDNames = nouns(`(?:event|evt|message|msg)(?:id|uuid|guid|identifier)`, `uuid|guid|ulid|uid`, `idempoten(?:cy|ce|t)(?:key|id|token)`)
+	eventIDNames = nouns(`(?:event|evt|message|msg)(?:id|uuid|guid|identifier)`, `uuid|guid|ulid|uid`,
+		`idempoten(?:cy|ce|t)(?:key|id|token)`)
 	payloadNames = nouns(`(?:serialized|json|raw)?payload`+encoded, `(?:serialized|json|raw)?(?:body|content|data)`+encoded,
 		`seriali[sz]ed\w*`, `(?:message|msg|event|value)`+encoded, `args|arguments|json|envelope|document`)
 	keyNames = nouns(`(?:partition(?:ing)?|ordering|shard(?:ing)?)?key`, `aggregate(?:root)?(?:id|identifier|key|uuid|guid)`,
 		`(?:entity|stream|subject|resource|group|object)(?:id|key|uuid)`)
-	headerNames = nouns(`headers?`+encoded, `meta(?:data)?`+encoded, `(?:trace|tracing)?context`+encoded+`|(?:properties|attributes)`+encoded)
-	topicNames  = nouns(`(?:destination|target)?topic(?:name)?`, `destination(?:name|address)?`)
+	headerNames = nouns(`headers?`+encoded, `meta(?:data)?`+encoded,
+		`(?:trace|tracing)?context`+encoded+`|(?:properties|attributes)`+encoded)
+	topicNames = nouns(`(?:destination|target)?topic(?:name)?`, `destination(?:name|address)?`)
 	// routeNames are topics in some tables, and something else in others.
 	routeNames = nouns(`(?:channel|stream|exchange)(?:name)?|routingkey|subject`)
 	bareName   = words(`name`)
-	typeNames  = surrounded(subject+"*", "", []string{`type(?:name)?|kind`, subject + `(?:name|class(?:name)?)|payload(?:type|class)|class(?:name)?|event|action`})
+	typeNames  = surrounded(subject+"*", "", []string{
+		`type(?:name)?|kind`,
+		subject + `(?:name|class(?:name)?)|payload(?:type|class)|class(?:name)?|event|action`,
+	})
 	// contextNames travel with an event, so they become headers.
 	contextNames     = nouns(`(?:correlation|causation|conversation)id|trace(?:parent|state)`)
 	traceNames       = words(`.*(?:trac(?:e|ing)|span).*(?:context|ctx)`)
@@ -81,12 +86,17 @@ var (
 
 // The names of a row's state.
 var (
-	statusNames = nouns(`(?:send|sending|publish|publishing|publication|delivery|dispatch|processing|process)?(?:status|state)(?:name|code|id)?`)
-	markNames   = moments(facts.SentWords+`|transmitted`, facts.DoneWords+`|complete|succeeded`, `publication|(?:dispatch|processing)(?:date|time)`)
+	statusNames = nouns(`(?:send|sending|publish|publishing|publication|delivery|dispatch|processing|process)?` +
+		`(?:status|state)(?:name|code|id)?`)
+	markNames = moments(facts.SentWords+`|transmitted`, facts.DoneWords+`|complete|succeeded`,
+		`publication|(?:dispatch|processing)(?:date|time)`)
 	// waitingFlagNames are booleans that are true until the row is published.
-	waitingFlagNames = moments(`pending|new|(?:un|not)(?:sent|published|processed|dispatched)|(?:needs|to)(?:send|sending|publish|publishing)`)
-	createdNames     = moments(`created?|creation|inserted|insert|enqueued|queued|added|stored`, `occur{1,2}ed|occurrence|raised|recorded|logged|happened`, ``)
-	delayNames       = moments(`(?:available|scheduled?|visible|visibility|due|delayed|delay)(?:for|from|after|until|timeout)?|vt|notbefore`,
+	waitingFlagNames = moments(`pending|new|(?:un|not)(?:sent|published|processed|dispatched)|` +
+		`(?:needs|to)(?:send|sending|publish|publishing)`)
+	createdNames = moments(`created?|creation|inserted|insert|enqueued|queued|added|stored`,
+		`occur{1,2}ed|occurrence|raised|recorded|logged|happened`, ``)
+	delayNames = moments(`(?:available|scheduled?|visible|visibility|due|delayed|delay)(?:for|from|after|until|timeout)?|`+
+		`vt|notbefore`,
 		`(?:run|execute|process|deliver|send|publish|dispatch)(?:at|after)|enqueue|execution`)
 	retryNames   = moments(`next(?:attempt|retry|try|run|execution|delivery)|retry(?:after)?`)
 	failedNames  = moments(`abandoned|discarded|dead(?:letter(?:ed)?)?`, `failed`)

@@ -18,8 +18,8 @@ var sqlFiles embed.FS
 
 var templates = postgres.ParseTemplates(sqlFiles)
 
-// maxValueLength keeps a sample of large payloads small. The members of an envelope begin within
-// it.
+// maxValueLength is the length at which sampled values are cut. It keeps a sample of large payloads
+// small, and is enough to see the members of an envelope.
 const maxValueLength = 8192
 
 // Read finds the table that a user means by name, and describes it. It uses one read-only
@@ -113,7 +113,8 @@ func (t *Table) readSample(ctx context.Context, tx pgx.Tx) error {
 	return err
 }
 
-// sampleExpression gives bytea for every type, so that a row is one array.
+// sampleExpression returns the SQL that samples a column. The result is bytea for every type, so
+// that a row can be read as one array.
 func sampleExpression(c *Column) string {
 	value := "o." + c.sql()
 	switch {
@@ -127,7 +128,7 @@ func sampleExpression(c *Column) string {
 
 type listedTable struct {
 	outbox.Table
-	// Visible: the search path finds the table without its schema.
+	// Visible says that the search path finds the table without its schema.
 	Visible bool
 }
 
@@ -155,17 +156,19 @@ func findTable(tables []listedTable, typed string) (outbox.Table, error) {
 	if near := nearMatches(tables, typed); len(near) > 0 {
 		return outbox.Table{}, fmt.Errorf("no table is named %q, and names are case-sensitive. Did you mean %s?", typed, tableNames(near))
 	}
-	return outbox.Table{}, fmt.Errorf("no table is named %q or has a similar name: check the database in the URL. A view cannot be served", typed)
+	return outbox.Table{}, fmt.Errorf("no table is named %q or has a similar name: "+
+		"check the database in the URL. A view cannot be served", typed)
 }
 
-// nearMatches are the tables of the first kind that has any: another spelling, a part of the name,
-// any outbox.
+// nearMatches returns the tables that the user may have meant. It tries other spellings of the
+// name, then partial matches, then any name that contains "outbox".
 func nearMatches(tables []listedTable, typed string) []listedTable {
 	name := squash(typed[strings.LastIndex(typed, ".")+1:])
 	for _, test := range []func(string) bool{
 		func(other string) bool { return other == name },
 		func(other string) bool {
-			return min(len(name), len(other)) > 2 && (strings.Contains(other, name) || strings.Contains(name, other))
+			isPartialMatch := strings.Contains(other, name) || strings.Contains(name, other)
+			return isPartialMatch && min(len(name), len(other)) > 2
 		},
 		func(other string) bool { return strings.Contains(other, "outbox") },
 	} {

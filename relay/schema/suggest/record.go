@@ -9,8 +9,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// guessRecord maps what is sent. It reports whether records have a key that several events can
-// share.
+// guessRecord maps the payload, key, headers and topic of the Kafka record. It reports whether
+// records have a key that several events can share.
 func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) {
 	headers := cmp.Or(g.own("headers"), g.pick(headerNames, serves("headers"), holdsObjects))
 	key := cmp.Or(g.own("key"), g.pick(keyNames, serves("key")))
@@ -21,7 +21,8 @@ func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) 
 	case key != nil:
 		g.mapColumn("key", key, "Named like a key or an aggregate's id. It chooses the partition.")
 	case g.own("payload") != nil && !id.Rising:
-		g.mapColumn("key", id, `No column looks like a key. Libraries that store envelopes commonly send the id that they drew; "" sends none.`)
+		g.mapColumn("key", id,
+			`No column looks like a key. Libraries that store envelopes commonly send the id that they drew; "" sends none.`)
 	default:
 		g.add(columnEntry("key", "", "No column looks like a key, so records have none and are not ordered."))
 	}
@@ -34,11 +35,13 @@ func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) 
 	return key != nil, nil
 }
 
-// holdsObjects accepts what encoders write for no headers.
+// holdsObjects reports whether each sampled value is a JSON object, or what encoders write for no
+// headers.
 func holdsObjects(c *Column) bool {
 	return all(c.values(), func(v string) bool {
 		v = strings.TrimSpace(v)
-		return strings.HasPrefix(v, "{") || v == "[]" || v == "null" || v == ""
+		isEmpty := v == "[]" || v == "null" || v == ""
+		return strings.HasPrefix(v, "{") || isEmpty
 	})
 }
 
@@ -54,8 +57,11 @@ func (g *guesser) guessPayload(headers, key *Column) error {
 	}
 	// An unreadable payload must not be replaced by a lesser match, such as a column that names the
 	// event.
-	if found := g.candidates(payloadNames); len(found) > 0 && !serves("payload")(found[0]) && !found[0].isInteger() && found[0].Type != "enum" {
-		return unsupportedPayload(found[0])
+	if found := g.candidates(payloadNames); len(found) > 0 {
+		isIDOrLabel := found[0].isInteger() || found[0].Type == "enum"
+		if !serves("payload")(found[0]) && !isIDOrLabel {
+			return unsupportedPayload(found[0])
+		}
 	}
 	c, why := g.pick(payloadNames, serves("payload")), "Named like a payload."
 	if documents := g.free(holdsDocuments); c == nil && len(documents) == 1 {
@@ -73,8 +79,11 @@ func (g *guesser) guessPayload(headers, key *Column) error {
 }
 
 func holdsDocuments(c *Column) bool {
+	if c.isJSON() || c.Type == "bytea" {
+		return true
+	}
 	isObject := func(v string) bool { return strings.HasPrefix(v, "{") }
-	return c.isJSON() || c.Type == "bytea" || c.isText() && slices.ContainsFunc(c.values(), isObject)
+	return c.isText() && slices.ContainsFunc(c.values(), isObject)
 }
 
 func unsupportedPayload(c *Column) error {
@@ -82,7 +91,8 @@ func unsupportedPayload(c *Column) error {
 	if c.Type == "oid" {
 		fix = "it refers to a large object. Let the application store the bytes in the row; with Hibernate, remove @Lob"
 	}
-	return fmt.Errorf("the table cannot work: its payload %s has type %s, and relays send bytea, text, json or jsonb: %s", c.sql(), c.Type, fix)
+	return fmt.Errorf("the table cannot work: its payload %s has type %s, and relays send bytea, text, json or jsonb: %s",
+		c.sql(), c.Type, fix)
 }
 
 func (g *guesser) askPayload() error {
@@ -95,7 +105,8 @@ func (g *guesser) askPayload() error {
 	return nil
 }
 
-// guessHeaderColumns always writes the list, so that adding a header is an edit of one line.
+// guessHeaderColumns suggests the columns that are sent as headers. It writes the list even if it
+// is empty, so that adding a header is an edit of one line.
 func (g *guesser) guessHeaderColumns() {
 	columns := g.candidates(contextNames, serves("header"))
 	if !g.isDebezium() { // The router does not send the type.
@@ -115,7 +126,8 @@ func (g *guesser) guessHeaderColumns() {
 	}
 	e := Entry{
 		Key: "mapping.headers", Value: "[" + strings.Join(items, ", ") + "]",
-		Why: "Further headers: {name: N, column: C}, or a constant {name: N, value: V}. Use the names that consumers expect, also for the event's id.",
+		Why: "Further headers: {name: N, column: C}, or a constant {name: N, value: V}. " +
+			"Use the names that consumers expect, also for the event's id.",
 	}
 	g.add(e)
 	if traces := g.candidates(traceNames, serves(settings.RoleTraceContext)); len(traces) > 0 && g.own("traceparent") == nil {

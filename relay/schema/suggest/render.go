@@ -14,15 +14,17 @@ import (
 
 // Output says what to write beside the guesses.
 type Output struct {
-	// Resource: an OutboxRelay instead of a settings file.
+	// Resource asks for an OutboxRelay instead of a settings file.
 	Resource bool
 	Brokers  []string
 	// Statements are what schema apply would run, and Problems what it would report.
 	Statements, Problems []string
 }
 
-// keyOrder puts what is sent before what relays write.
-var keyOrder = strings.Fields(`topic template preset id eventID partitionKey sequence mapping.columns.topic key payload mapping.columns.headers
+// keyOrder is the order of the keys in the YAML: first the parts of the record, then the columns
+// that relays write.
+var keyOrder = strings.Fields(`topic template preset id eventID partitionKey sequence
+	mapping.columns.topic key payload mapping.columns.headers
 	contentType createdAt status sentAt attempts nextAttemptAt failedAt lastError leaseUntil claimToken generation
 	statuses headers filter contextColumn mode policy sentSeconds`)
 
@@ -109,7 +111,8 @@ func (s Suggestion) connections(o Output) (entries []Entry) {
 
 var notInResourceName = regexp.MustCompile(`[^a-z0-9]+`)
 
-// resourceName leaves room for the suffixes of the resource's children.
+// resourceName derives the OutboxRelay's name from that of the table. It leaves room for the
+// suffixes of the resource's children.
 func (s Suggestion) resourceName() string {
 	const longest = 40
 	name := strings.TrimLeft(notInResourceName.ReplaceAllString(strings.ToLower(s.Table.Name), "-"), "-0123456789")
@@ -132,7 +135,7 @@ func writePreview(d *document, o Output) {
 
 var (
 	plainScalar = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
-	// keywords are not text to a reader of YAML 1.1.
+	// keywords are the words that YAML 1.1 reads as a boolean or null unless they are quoted.
 	keywords = []string{"y", "n", "yes", "no", "on", "off", "true", "false", "null"}
 )
 
@@ -159,7 +162,7 @@ func (d *document) line(text string) {
 	d.WriteString(strings.TrimRight(strings.Repeat("  ", len(d.path))+text, " ") + "\n")
 }
 
-// comment wraps prose.
+// comment writes text as a YAML comment, wrapped at commentWidth.
 func (d *document) comment(text string) {
 	line := "#"
 	for word := range strings.FieldsSeq(text) {
@@ -189,8 +192,8 @@ func printable(text string) string {
 	}, text)
 }
 
-// entry opens the mappings on the way to the entry's key. The entries of one mapping must follow
-// each other.
+// entry writes one setting with its comment, after those of its parent keys that are not written
+// yet. Entries with the same parent must follow each other.
 func (d *document) entry(e Entry) {
 	keys := strings.Split(e.Key, ".")
 	parents := keys[:len(keys)-1]
@@ -202,7 +205,9 @@ func (d *document) entry(e Entry) {
 		d.path = append(d.path, key)
 	}
 	line := keys[len(keys)-1] + ": " + e.Value
-	if e.Kind == Guessed && e.Why != "" && len(e.SQL) == 0 && 2*len(d.path)+len(line)+len(e.Why)+4 <= commentWidth {
+	hasOnlyReason := e.Kind == Guessed && e.Why != "" && len(e.SQL) == 0
+	fitsOnLine := 2*len(d.path)+len(line)+len(e.Why)+4 <= commentWidth
+	if hasOnlyReason && fitsOnLine {
 		d.line(line + "  # " + printable(e.Why))
 		return
 	}

@@ -7,15 +7,15 @@ import (
 
 // state holds the columns in which the table records what became of a row. Each may be nil.
 type state struct {
-	// status has a value for each state. It is a boolean if true means waiting.
+	// status is the status column. A boolean counts as one if true means that the row waits.
 	status *Column
 	// mark is set on published rows: the flag, or else sentTime.
 	mark, flag, sentTime *Column
 	// rivals are other columns that look like a mark and are set on rows that lack the mark.
 	rivals  []*Column
 	created *Column
-	// due is when a row may be sent. delays: the application uses it to postpone events, not only for
-	// retries.
+	// due is the time from which a row may be sent. delays says that the application uses it to
+	// postpone events, and not only for retries.
 	due    *Column
 	delays bool
 }
@@ -34,17 +34,19 @@ func (g *guesser) findState() (s state) {
 	s.due, s.delays = g.findDue()
 	if s.created == nil { // Whatever its name, a time that every row has from the start cannot be a mark.
 		s.created = g.take(g.free(func(c *Column) bool {
-			return c.isTime() && c.NotNull && c.defaultValue() == "" && !g.isNamed(housekeepingNames)(c)
+			isRequiredTime := c.isTime() && c.NotNull
+			return isRequiredTime && c.defaultValue() == "" && !g.isNamed(housekeepingNames)(c)
 		}))
 	}
 	return s
 }
 
-// contradictsFlag recognises the status of something else, such as an order: it is "completed" in
-// published and in waiting rows. The flag then serves, and schema apply asks about the status
-// before any such row is published.
+// contradictsFlag reports whether the status says "sent" in a row whose flag does not. It is then
+// the status of something else, such as an order, and the flag is used instead. schema apply asks
+// about the status before any such row is published.
 func (g *guesser) contradictsFlag(s state) bool {
-	if s.status == nil || s.flag == nil || s.status.isOwn() || !g.anyRow(s.flag.isSet) {
+	hasApplicationStatus := s.status != nil && !s.status.isOwn()
+	if !hasApplicationStatus || s.flag == nil || !g.anyRow(s.flag.isSet) {
 		return false
 	}
 	return g.anyRow(func(row int) bool {
@@ -56,7 +58,7 @@ func (g *guesser) findRivals(s state) []*Column {
 	if s.mark == nil || s.mark.isOwn() {
 		return nil
 	}
-	others := g.candidates(markNames, func(c *Column) bool { return c.isBoolean() || c.isTime() && c.startsNull() })
+	others := g.candidates(markNames, func(c *Column) bool { return c.isBoolean() || (c.isTime() && c.startsNull()) })
 	if s.flag != nil && s.sentTime != nil {
 		others = append(others, s.sentTime)
 	}
@@ -81,11 +83,15 @@ func (g *guesser) findStatus(mark *Column) *Column {
 	isCode := func(c *Column) bool { return c.isText() || c.isInteger() || c.Type == "enum" }
 	// Rows that wait with NULL as their status would never be claimed, so the mark serves better.
 	isFilled := func(c *Column) bool {
-		return mark == nil || !g.anyRow(func(row int) bool { return c.Sample[row] == nil && !mark.isSet(row) })
+		if mark == nil {
+			return true
+		}
+		return !g.anyRow(func(row int) bool { return c.Sample[row] == nil && !mark.isSet(row) })
 	}
+	looksLikeStatus := func(c *Column) bool { return !g.isNamed(typeNames)(c) && hasStatusWords(c) }
 	found := slices.Concat(
 		g.candidates(statusNames, isCode, isFilled),
-		g.free(func(c *Column) bool { return isCode(c) && isFilled(c) && !g.isNamed(typeNames)(c) && hasStatusWords(c) }),
+		g.free(func(c *Column) bool { return isCode(c) && isFilled(c) && looksLikeStatus(c) }),
 	)
 	if mark == nil {
 		found = slices.Concat(found, g.candidates(markNames, isCode, isFlag), g.candidates(waitingFlagNames, (*Column).isBoolean))
@@ -93,7 +99,9 @@ func (g *guesser) findStatus(mark *Column) *Column {
 	return g.take(found)
 }
 
-// findDue also goes by the sample: a time in the future that is no deadline is a due time.
+// findDue returns the column with the time from which a row may be sent, and whether the
+// application postpones events by it. If no name fits, it takes a column with future times that is
+// not named like a deadline.
 func (g *guesser) findDue() (due *Column, delays bool) {
 	inFuture := func(c *Column) bool {
 		return c.isTime() && c.hasAge(func(seconds float64) bool { return seconds < -60 })
@@ -111,14 +119,14 @@ func (g *guesser) findDue() (due *Column, delays bool) {
 	return c, c != nil
 }
 
-// hasDueInEveryRow: claims in rows can use the application's due time. They never claim a row with
-// NULL in it.
+// hasDueInEveryRow reports whether the application always sets the due time. Only then can claims
+// in rows use it, because they never claim a row with NULL in it.
 func (s state) hasDueInEveryRow() bool {
 	return s.due != nil && !s.due.startsNull() && !s.due.hasNull()
 }
 
-// inRows: claims by shard neither write a status nor wait for a due time, and they set only one
-// mark.
+// inRows reports whether the table needs claims in rows. Claims by shard neither write a status nor
+// wait for a due time, and they set only one column on a published row.
 func (s state) inRows() bool {
 	if s.status != nil {
 		return true
@@ -126,5 +134,7 @@ func (s state) inRows() bool {
 	if s.flag != nil && (s.flag.startsNull() || s.flag.hasNull()) { // Only claims by shard take NULL for false.
 		return false
 	}
-	return s.delays && s.hasDueInEveryRow() || s.flag != nil && s.sentTime != nil
+	waitsForDueTime := s.delays && s.hasDueInEveryRow()
+	hasTwoMarks := s.flag != nil && s.sentTime != nil
+	return waitsForDueTime || hasTwoMarks
 }

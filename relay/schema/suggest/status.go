@@ -10,7 +10,8 @@ import (
 type statuses struct{ ready, inProgress, sent, failed string }
 
 func (s statuses) yaml() string {
-	return fmt.Sprintf("{ready: %s, inProgress: %s, sent: %s, failed: %s}", scalar(s.ready), scalar(s.inProgress), scalar(s.sent), scalar(s.failed))
+	return fmt.Sprintf("{ready: %s, inProgress: %s, sent: %s, failed: %s}",
+		scalar(s.ready), scalar(s.inProgress), scalar(s.sent), scalar(s.failed))
 }
 
 // guessStatus maps the status column and its values. It invents no value: the application may fail
@@ -52,8 +53,8 @@ func (s statuses) has(value string) bool {
 	return slices.Contains([]string{s.ready, s.inProgress, s.sent, s.failed}, value)
 }
 
-// requireStatus asks for the column that schema apply never adds, because only the user knows which
-// rows are history.
+// requireStatus tells the user to add a status column. schema apply never adds one, because only
+// the user knows which rows are already published.
 func (g *guesser) requireStatus(s state) statuses {
 	own := statuses{ready: "READY", sent: "SENT", failed: "FAILED"}
 	e := columnEntry("status", ownPrefix+"status", "Only claims in rows wait for a due time, and they need a status column.")
@@ -61,7 +62,8 @@ func (g *guesser) requireStatus(s state) statuses {
 	e.SQL = []string{g.addColumnSQL("status", "text NOT NULL DEFAULT 'READY' CHECK ("+ownPrefix+"status IN ('READY', 'SENT', 'FAILED'))")}
 	if s.mark != nil {
 		e.Why += " Stop the old publisher first."
-		e.SQL = []string{fmt.Sprintf("BEGIN; %s UPDATE %s SET %sstatus = 'SENT' WHERE %s IS NOT NULL; COMMIT;", e.SQL[0], g.table.SQL(), ownPrefix, s.mark.sql())}
+		e.SQL = []string{fmt.Sprintf("BEGIN; %s UPDATE %s SET %sstatus = 'SENT' WHERE %s IS NOT NULL; COMMIT;",
+			e.SQL[0], g.table.SQL(), ownPrefix, s.mark.sql())}
 	} else {
 		e.Why += " Every row that the table has is then published."
 		if possible := g.possibleMarks(); len(possible) > 0 {
@@ -76,12 +78,17 @@ func (g *guesser) requireStatus(s state) statuses {
 // The values of a status column, by what they usually mean.
 var (
 	readyWords = words(`new|pending|ready|created|queued|enqueued|waiting|scheduled|available|open|initial|init|todo|stored|outstanding|` +
-		`(?:un|not)(?:sent|published|processed|dispatched)|(?:to|tobe|readyto|readyfor|awaiting|pending)(?:send|sent|publish\w*|process\w*|dispatch\w*)`)
+		`(?:un|not)(?:sent|published|processed|dispatched)|` +
+		`(?:to|tobe|readyto|readyfor|awaiting|pending)(?:send|sent|publish\w*|process\w*|dispatch\w*)`)
 	retryWords   = words(`retry|retrying|retryable|delayed|deferred|resubmitted`)
-	claimedWords = words(`in(?:progress|flight|process)|processing|sending|publishing|dispatching|running|executing|claimed|locked|started`)
-	sentWords    = words(`sent|published|dispatched|relayed|forwarded|produced`, `processed|delivered|completed?|done|succeeded|success(?:ful)?|finished|handled|ok|acked`)
-	// A table that has both uses "failed" for an event that will be retried.
-	failedWords = words(`dead(?:letter(?:ed)?)?|dlq|discarded|abandoned|poison(?:ed)?|permanent(?:ly)?fail(?:ed|ure)`, `failed|failure|error|errored|\w+failed`)
+	claimedWords = words(`in(?:progress|flight|process)|processing|sending|publishing|dispatching|running|` +
+		`executing|claimed|locked|started`)
+	sentWords = words(`sent|published|dispatched|relayed|forwarded|produced`,
+		`processed|delivered|completed?|done|succeeded|success(?:ful)?|finished|handled|ok|acked`)
+	// failedWords prefers words such as "dead" to "failed", because a table that has both uses
+	// "failed" for an event that will be retried.
+	failedWords = words(`dead(?:letter(?:ed)?)?|dlq|discarded|abandoned|poison(?:ed)?|permanent(?:ly)?fail(?:ed|ure)`,
+		`failed|failure|error|errored|\w+failed`)
 	closedWords = words(`cancell?ed|skipped|ignored|expired|archived|deleted|rejected|suspended|paused|draft`)
 	falseWords  = words(`0|n|no|f|false`)
 	digit       = words(`\d`)
@@ -89,21 +96,28 @@ var (
 )
 
 func isStatusWord(value string) bool {
-	return slices.ContainsFunc([]names{readyWords, retryWords, claimedWords, sentWords, failedWords, closedWords}, func(n names) bool { return n.match(value) })
+	meanings := []names{readyWords, retryWords, claimedWords, sentWords, failedWords, closedWords}
+	return slices.ContainsFunc(meanings, func(n names) bool { return n.match(value) })
 }
 
-// hasStatusWords recognises a status column of any name. One word alone, such as "created", could
-// be an event's type.
+// hasStatusWords reports whether a column's values look like statuses, whatever its name. One word
+// alone, such as "created", is not enough, because it could be an event's type.
 func hasStatusWords(c *Column) bool {
 	values := knownValues(c)
-	return all(values, isStatusWord) && (readyWords.match(c.defaultValue()) || slices.ContainsFunc(values, sentWords.match) && slices.ContainsFunc(values, readyWords.match))
+	if !all(values, isStatusWord) {
+		return false
+	}
+	startsReady := readyWords.match(c.defaultValue())
+	hasSentAndReady := slices.ContainsFunc(values, sentWords.match) && slices.ContainsFunc(values, readyWords.match)
+	return startsReady || hasSentAndReady
 }
 
 // isFlag recognises a boolean that is stored as a number or a letter. Further digits may stand for
 // further states.
 func isFlag(c *Column) bool {
 	values := knownValues(c)
-	return len(values) > 0 && all(values, func(v string) bool { return falseWords.match(v) || trueWords.match(v) || digit.match(v) })
+	isFlagValue := func(v string) bool { return falseWords.match(v) || trueWords.match(v) || digit.match(v) }
+	return len(values) > 0 && all(values, isFlagValue)
 }
 
 // statusEvidence reads the meaning of a column's values from their words, the default, and the mark
@@ -120,18 +134,21 @@ func (e statusEvidence) has(row int, value string) bool {
 
 // isMarked reports whether a sampled row with this value has the mark of a published row.
 func (e statusEvidence) isMarked(value string) bool {
-	marks := where(append([]*Column{e.state.flag, e.state.sentTime}, e.state.rivals...), func(c *Column) bool { return c != nil && c != e.column })
+	candidates := append([]*Column{e.state.flag, e.state.sentTime}, e.state.rivals...)
+	marks := where(candidates, func(c *Column) bool { return c != nil && c != e.column })
 	return e.g.anyRow(func(row int) bool {
 		return e.has(row, value) && slices.ContainsFunc(marks, func(c *Column) bool { return c.isSet(row) })
 	})
 }
 
-// meansStored: in a table whose time of insert is publication_date, PUBLISHED is the first status
-// and not the last.
+// meansStored reports whether a status that sounds like "sent" only means that the row was
+// inserted. For example, if the time of the insert is called publication_date, PUBLISHED is the
+// first status and not the last.
 func (e statusEvidence) meansStored(value string) bool {
 	const stem = 4
 	word, created := squash(value), e.state.created
-	return created != nil && sentWords.match(value) && len(word) >= stem && strings.HasPrefix(squash(created.Name), word[:stem]) && !e.isMarked(value)
+	namesTheInsert := created != nil && len(word) >= stem && strings.HasPrefix(squash(created.Name), word[:stem])
+	return namesTheInsert && sentWords.match(value) && !e.isMarked(value)
 }
 
 func (e statusEvidence) guess(hasLease bool) (s statuses) {
@@ -144,7 +161,10 @@ func (e statusEvidence) guess(hasLease bool) (s statuses) {
 	if hasLease {
 		s.inProgress = best(values, claimedWords)
 	}
-	waiting := where(values, func(v string) bool { return readyWords.match(v) || e.meansStored(v) || v == "0" && e.state.mark != nil })
+	waiting := where(values, func(v string) bool {
+		isInitialCode := v == "0" && e.state.mark != nil
+		return readyWords.match(v) || e.meansStored(v) || isInitialCode
+	})
 	s.ready = c.defaultValue()
 	if s.ready == "" && len(waiting) == 1 {
 		s.ready = waiting[0]
@@ -198,7 +218,8 @@ func (e statusEvidence) doubt(s statuses) string {
 	case e.column.hasNull() && e.state.mark == nil:
 		return "Some rows have NULL here, and relays never publish those. Give the column a default first."
 	case e.column.startsNull() && !slices.Contains(knownValues(e.column), s.ready):
-		return "A new row may have NULL here, and relays never publish those. Unless the application writes a value, give the column a default first."
+		return "A new row may have NULL here, and relays never publish those. " +
+			"Unless the application writes a value, give the column a default first."
 	}
 	return ""
 }

@@ -23,7 +23,7 @@ type Entry struct {
 	// SQL are statements that Why offers to the user. Each is one line.
 	SQL  []string
 	Kind Kind
-	// assumed answers a question for the preview of schema apply.
+	// assumed is the likely answer to a Question, which the preview of schema apply uses.
 	assumed string
 }
 
@@ -33,7 +33,8 @@ type Kind int
 const (
 	// Guessed entries work as they are.
 	Guessed Kind = iota
-	// Question entries have a value that validation refuses.
+	// Question entries need the user's answer. Until then they have a value that validation
+	// refuses.
 	Question
 	// Prerequisite entries work once their SQL has run.
 	Prerequisite
@@ -49,7 +50,8 @@ func (e Entry) Comment() string {
 	return map[Kind]string{Question: "ANSWER " + e.Key + ": ", Prerequisite: "RUN FIRST: "}[e.Kind] + e.Why
 }
 
-// maxListed keeps a column with many values from filling the screen.
+// maxListed is the most items that a message lists, so that a column with many values does not fill
+// the screen.
 const maxListed = 20
 
 func shortList(items []string) string {

@@ -38,9 +38,9 @@ type Column struct {
 	NotNull bool
 	// Default is the expression of the default or of a generated column.
 	Default string
-	// Rising: the database draws a higher number for each insert.
+	// Rising says that the database generates a higher number for each insert.
 	Rising bool
-	// Checked: a CHECK constraint uses the column.
+	// Checked says that a CHECK constraint uses the column.
 	Checked bool
 	// Declared are the values that an enum, a CHECK constraint or the predicate of an index names.
 	Declared []string
@@ -76,7 +76,7 @@ func (c *Column) isJSON() bool    { return c.Type == "json" || c.Type == "jsonb"
 func (c *Column) isText() bool    { return c.Type == "text" || strings.HasPrefix(c.Type, "character") }
 func (c *Column) isInteger() bool { return serves("sequence")(c) }
 
-// startsNull: a row that is inserted without the column has NULL in it.
+// startsNull reports whether a row that is inserted without the column has NULL in it.
 func (c *Column) startsNull() bool { return !c.NotNull && c.Default == "" }
 
 func (c *Column) sql() string { return quoteName(c.Name) }
@@ -99,9 +99,13 @@ func (c *Column) distinctValues() []string {
 
 func (c *Column) hasNull() bool { return slices.Contains(c.Sample, nil) }
 
-// isSet reads a boolean or a time as the mark of a sampled row.
+// isSet reports whether the column is set in a sampled row: true for a boolean, and otherwise not
+// NULL.
 func (c *Column) isSet(row int) bool {
-	return c.Sample[row] != nil && (!c.isBoolean() || *c.Sample[row] == "true")
+	if c.Sample[row] == nil {
+		return false
+	}
+	return !c.isBoolean() || *c.Sample[row] == "true"
 }
 
 // hasAge reports whether the age of a sampled time, in seconds, passes the test.

@@ -26,8 +26,9 @@ func (g *guesser) guessTopic(given string) {
 	if c == nil {
 		c = g.pickLikelyTopic(given)
 	}
-	// A template needs no second topic for rows with NULL.
-	if c != nil && given == "" && (c.NotNull || c.isOwn()) && !strings.ContainsAny(c.Name, "{}") {
+	// A template needs no fallback topic, but works only if every row names its topic.
+	isAlwaysFilled := c != nil && (c.NotNull || c.isOwn())
+	if isAlwaysFilled && given == "" && !strings.ContainsAny(c.Name, "{}") {
 		g.add(Entry{Key: "topicFrom.template", Value: scalar("{" + c.Name + "}"), Why: "Each row seems to name its topic in this column."})
 		g.add(columnEntry("topic", "", "topicFrom names it."))
 		return
@@ -48,12 +49,13 @@ func (g *guesser) guessTopic(given string) {
 	g.add(Entry{Key: "topic", Value: scalar(""), Kind: Question, assumed: "unknown", Why: g.topicQuestion(c)})
 }
 
-// pickLikelyTopic takes a column with a vague name only if a row has the given topic in it, or if
-// none is given. A column "name" must then be the only description of the event, and hold no class
-// names.
+// pickLikelyTopic picks a topic column with a vague name, such as "channel", or returns nil. If the
+// user has given a topic, a sampled row must contain it. Otherwise a column called "name" counts
+// only if no column holds the event's type, and it holds no class names.
 func (g *guesser) pickLikelyTopic(given string) *Column {
 	if given != "" {
-		return g.pick(slices.Concat(routeNames, bareName), serves("topic"), holdsTopics, func(c *Column) bool { return slices.Contains(c.values(), given) })
+		hasGivenTopic := func(c *Column) bool { return slices.Contains(c.values(), given) }
+		return g.pick(slices.Concat(routeNames, bareName), serves("topic"), holdsTopics, hasGivenTopic)
 	}
 	if c := g.pick(routeNames, serves("topic"), holdsTopics); c != nil || len(g.candidates(typeNames)) > 0 {
 		return c
@@ -74,7 +76,8 @@ func (g *guesser) topicQuestion(c *Column) string {
 			question, scalar(others[0].Name), ownPrefix)
 	}
 	if others := g.candidates(categoryNames, holdsTopics); len(others) > 0 {
-		return fmt.Sprintf("%s For a topic per value of a column, replace this line by topicFrom: {template: %s}.", question, scalar("{"+others[0].Name+"}"))
+		return fmt.Sprintf("%s For a topic per value of a column, replace this line by topicFrom: {template: %s}.",
+			question, scalar("{"+others[0].Name+"}"))
 	}
 	return question
 }
