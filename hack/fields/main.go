@@ -51,6 +51,21 @@ var referenceTypes = map[string]string{
 	"secretRef":                    "ClientCertificateSource",
 }
 
+// commonFields are the ten fields of an OutboxRelay's spec that most fleets set. The page begins
+// with them, in this order.
+var commonFields = []string{
+	"table",
+	"topic",
+	"database.uriFrom",
+	"kafka.bootstrapServers",
+	"delivery",
+	"scaling.minReplicas",
+	"scaling.maxReplicas",
+	"scaling.targetBacklogAgeSeconds",
+	"leaseDurationSeconds",
+	"batchSize",
+}
+
 func main() {
 	if err := run(os.Args[1:]); err != nil {
 		log.Fatal(err)
@@ -74,8 +89,35 @@ func run(paths []string) error {
 			version.Schema.OpenAPIV3Schema.collectReferences(references)
 		}
 	}
-	data := map[string]any{"CRDs": crds, "References": references}
+	common, err := commonRows(crds)
+	if err != nil {
+		return err
+	}
+	data := map[string]any{"Common": common, "CRDs": crds, "References": references}
 	return template.Must(template.New("page").Parse(page)).Execute(os.Stdout, data)
+}
+
+// commonRows returns the rows of commonFields, or an error if the CRD lacks one of them.
+func commonRows(crds []crd) ([]row, error) {
+	byPath := map[string]row{}
+	for _, c := range crds {
+		if c.Spec.Names.Kind != "OutboxRelay" {
+			continue
+		}
+		newest := c.Spec.Versions[len(c.Spec.Versions)-1]
+		for _, r := range newest.Schema.OpenAPIV3Schema.Properties["spec"].Rows("") {
+			byPath[r.Path] = r
+		}
+	}
+	rows := make([]row, len(commonFields))
+	for i, path := range commonFields {
+		r, found := byPath[path]
+		if !found {
+			return nil, fmt.Errorf("commonFields lists %s, which is not in the spec of OutboxRelay", path)
+		}
+		rows[i] = r
+	}
+	return rows, nil
 }
 
 // referenceType is empty unless s is one of referenceTypes.
