@@ -13,7 +13,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/compare"
 )
 
-// maxCompareLimit bounds the memory: the records of one partition and their rows are held at once.
+// maxCompareLimit is the largest --limit. It bounds memory use, because the records of one
+// partition and their rows are held at once.
 const maxCompareLimit = 10_000
 
 func newCompare() *cobra.Command {
@@ -52,8 +53,10 @@ was nothing to compare.`,
 		},
 	}
 	source.add(c)
-	c.Flags().StringVar(&source.uriFile, "uri-file", "", "a file with the connection URI of a role that may read the table, instead of --database-url")
-	c.Flags().StringSliceVar(&options.Topics, "for-topic", nil, "the topics to read (default: every topic that the settings or the rows name)")
+	c.Flags().StringVar(&source.uriFile, "uri-file", "",
+		"a file with the connection URI of a role that may read the table, instead of --database-url")
+	c.Flags().StringSliceVar(&options.Topics, "for-topic", nil,
+		"the topics to read (default: every topic that the settings or the rows name)")
 	c.Flags().IntVar(&options.Limit, "limit", 100, "the number of newest records to read from each partition")
 	c.Flags().BoolVar(&options.ShowsPayloads, "payload", false, "show the values and headers that differ")
 	c.Flags().StringVarP(&output, "output", "o", "text", "the output format: text or json")

@@ -44,11 +44,12 @@ func (f *selectionFlags) add(c *cobra.Command, limit int64) {
 	c.Flags().StringSliceVar(&f.rows.Topics, "for-topic", nil, "select the events of these topics (default: all)")
 	c.Flags().StringSliceVar(&f.rows.IDs, "id", nil, "select the rows with these primary keys (default: all)")
 	c.Flags().StringSliceVar(&f.rows.Keys, "key", nil, "select the events with these keys (default: all)")
-	c.Flags().StringVar(&f.rows.ErrorPattern, "error", "", "select events whose error matches this LIKE pattern; % is any text, _ is one character")
+	c.Flags().StringVar(&f.rows.ErrorPattern, "error", "",
+		"select events whose error matches this LIKE pattern; % is any text, _ is one character")
 	c.Flags().Int64Var(&f.rows.Limit, "limit", limit, "the maximum number of events, oldest first")
 }
 
-// anyTime is later than any failure.
+// anyTime is the end of a selection that has no time limit. It is later than any failure.
 var anyTime = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func (f *selectionFlags) load() (settings.Settings, settings.ReplaySelection, error) {
@@ -62,13 +63,14 @@ func (f *selectionFlags) load() (settings.Settings, settings.ReplaySelection, er
 		return settings.Settings{}, selection, err
 	}
 	if c.Flags().Changed("topic") && c.Flag("for-topic") != nil && len(selection.Topics) == 0 {
-		fmt.Fprintln(c.ErrOrStderr(), "--topic is a setting of the fleet, and does not limit the selection. To select by topic, use --for-topic.")
+		fmt.Fprintln(c.ErrOrStderr(),
+			"--topic is a setting of the fleet, and does not limit the selection. To select by topic, use --for-topic.")
 	}
 	s, err := f.source.load()
 	return s, selection, err
 }
 
-// parseTime leaves the target alone if the flag is empty.
+// parseTime parses a flag's RFC 3339 value into target. An empty value leaves target unchanged.
 func parseTime(flag, value string, target *time.Time) (err error) {
 	if value == "" {
 		return nil
@@ -130,7 +132,7 @@ ID is the primary key of the row, as "relayfleet failed list" prints it.`,
 			if len(found) == 0 {
 				return fmt.Errorf("no FAILED row has the primary key %q", args[0])
 			}
-			for _, one := range found { // In a partitioned table there may be several.
+			for _, one := range found { // Several partitions can have a row with this id.
 				if err := writeOne(c.OutOrStdout(), one, payload); err != nil {
 					return err
 				}
@@ -157,7 +159,8 @@ func (f *selectionFlags) find(ctx context.Context, payloads bool) ([]sqlstore.Fa
 	return found, withMissingTable(err, s.Table)
 }
 
-// withMissingTable names the table, which may be a default that the user has never seen.
+// withMissingTable adds the table's name to a "table is missing" error, because the name may be a
+// default that the user has never seen.
 func withMissingTable(err error, table settings.Table) error {
 	if err == nil || postgres.Classify(err).Code != problem.TableMissing {
 		return err

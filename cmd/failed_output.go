@@ -30,7 +30,18 @@ func writeJSON(w io.Writer, found []sqlstore.FailedRow) error {
 	}
 	all := make([]event, 0, len(found))
 	for _, row := range found {
-		all = append(all, event{row.ID, row.Event, row.Topic, row.EventKey, row.Attempts, row.CreatedAt, row.FailedAt, row.Error, row.Size, row.Blocked})
+		all = append(all, event{
+			ID:       row.ID,
+			Event:    row.Event,
+			Topic:    row.Topic,
+			Key:      row.EventKey,
+			Attempts: row.Attempts,
+			Created:  row.CreatedAt,
+			Failed:   row.FailedAt,
+			Error:    row.Error,
+			Size:     row.Size,
+			Blocked:  row.Blocked,
+		})
 	}
 	encoder := json.NewEncoder(w)
 	encoder.SetIndent("", "  ")
@@ -47,7 +58,8 @@ func writeList(w io.Writer, found []sqlstore.FailedRow) error {
 	fmt.Fprintln(table, "ID\tEVENT\tKEY\tATTEMPTS\tFAILED\tBLOCKS\tERROR")
 	for _, row := range found {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\t%s\n",
-			printable(row.ID), formatText(row.Event), formatText(row.EventKey), row.Attempts, formatTime(row.FailedAt), formatBlocked(row.Blocked), formatText(row.Error))
+			printable(row.ID), formatText(row.Event), formatText(row.EventKey), row.Attempts,
+			formatTime(row.FailedAt), formatBlocked(row.Blocked), formatText(row.Error))
 	}
 	return table.Flush()
 }
@@ -83,12 +95,13 @@ func writeOne(w io.Writer, row sqlstore.FailedRow, payload bool) error {
 
 // formatPayload returns text unchanged and binary data in base64.
 func formatPayload(row sqlstore.FailedRow) string {
+	isBinary := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
 	switch payload := row.Payload; {
 	case payload == nil && row.Size != nil:
 		return "(the payload cannot be read)"
-	case payload == nil: // Measuring may have failed too.
+	case payload == nil: // The size is unknown too, so NULL and a failed read look the same.
 		return "(the payload is NULL, or cannot be read)"
-	case utf8.Valid(payload) && !strings.ContainsFunc(string(payload), func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }):
+	case utf8.Valid(payload) && !strings.ContainsFunc(string(payload), isBinary):
 		return string(payload)
 	}
 	return base64.StdEncoding.EncodeToString(row.Payload)
@@ -118,7 +131,7 @@ func formatText(s *string) string {
 	return printable(*s)
 }
 
-// printable keeps control characters in table data away from the terminal.
+// printable replaces unprintable characters, so that table data cannot control the terminal.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {

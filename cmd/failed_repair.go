@@ -61,13 +61,14 @@ correct or discard them.`,
 		Example: `  # Count the events. Then add --execute to mark them.
   relayfleet failed mark --config relay.yaml --for-topic ordres --until 2026-12-01T10:00:00Z --reason 'mistyped topic'`,
 	})
-	c.Flag("for-topic").Usage, c.Flag("until").Usage = "select the events of these topics (required)", "select events that were created before this time (required)"
+	c.Flag("for-topic").Usage = "select the events of these topics (required)"
+	c.Flag("until").Usage = "select events that were created before this time (required)"
 	c.Flag("failed-before").Hidden = true
 	_ = c.MarkFlagRequired("for-topic") // Fails only for an unknown flag.
 	return c
 }
 
-// newRepair adds what all repairs share.
+// newRepair gives c the flags and the action that the commands replay, discard and mark share.
 func newRepair(r *settings.Replay, c *cobra.Command) *cobra.Command {
 	var f selectionFlags
 	c.Args, c.RunE = cobra.NoArgs, func(c *cobra.Command, _ []string) error {
@@ -95,14 +96,20 @@ func newRepair(r *settings.Replay, c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// refuseEmptyFilters keeps an unset shell variable from widening a selection. A replay accepts
-// empty values of the first four flags.
+// refuseEmptyFilters fails if a filter flag is given with an empty value, so that an unset shell
+// variable cannot widen the selection. Only discard and mark are this strict about --id, --key,
+// --error and --failed-before.
 func refuseEmptyFilters(c *cobra.Command, r settings.Replay) error {
 	s := r.Selection
 	isStrict, hasNoEnd := r.Discard || r.MarkFailed, s.FailedBefore.Equal(anyTime)
 	for flag, isRefused := range map[string]bool{
-		"id": isStrict && len(s.IDs) == 0, "key": isStrict && len(s.Keys) == 0, "error": isStrict && s.ErrorPattern == "", "failed-before": isStrict && hasNoEnd,
-		"for-topic": len(s.Topics) == 0, "since": s.Since.IsZero(), "until": hasNoEnd,
+		"id":            isStrict && len(s.IDs) == 0,
+		"key":           isStrict && len(s.Keys) == 0,
+		"error":         isStrict && s.ErrorPattern == "",
+		"failed-before": isStrict && hasNoEnd,
+		"for-topic":     len(s.Topics) == 0,
+		"since":         s.Since.IsZero(),
+		"until":         hasNoEnd,
 	} {
 		if isRefused && c.Flags().Changed(flag) {
 			return fmt.Errorf("--%s is empty: give it a value", flag)
@@ -111,7 +118,7 @@ func refuseEmptyFilters(c *cobra.Command, r settings.Replay) error {
 	return nil
 }
 
-// errNoRequester occurs in containers, where the user has no name.
+// errNoRequester asks for --requested-by if the OS user has no name, as is common in containers.
 var errNoRequester = errors.New("add --requested-by: the user of this process has no name, and the audit table needs one")
 
 func currentUser() string {
@@ -147,17 +154,22 @@ func replayNow(c *cobra.Command, s settings.Settings, r settings.Replay) error {
 	case r.Discard && *p.Selected == 0:
 		fmt.Fprintf(out, "Nothing to discard: no selected event was FAILED before %s.\n", r.Selection.FailedBefore.Format(time.RFC3339))
 	case r.Discard && !r.Execute:
-		fmt.Fprintf(out, "%s would be discarded%s\nNothing is done without --execute.\n", counted(*p.Selected-*p.Replayed, "event", "events"), examples(p.Sample))
+		fmt.Fprintf(out, "%s would be discarded%s\nNothing is done without --execute.\n",
+			counted(*p.Selected-*p.Replayed, "event", "events"), examples(p.Sample))
 	case r.Discard:
-		fmt.Fprintf(out, "%s discarded, and kept in relayfleet_replay; %d had changed before.\n", counted(*p.Replayed, "event is", "events are"), *p.Skipped)
+		fmt.Fprintf(out, "%s discarded, and kept in relayfleet_replay; %d had changed before.\n",
+			counted(*p.Replayed, "event is", "events are"), *p.Skipped)
 	case !r.Execute:
-		fmt.Fprintf(out, "%s would be published again%s\nNothing is done without --execute.\n", counted(*p.Selected-*p.Replayed, "event", "events"), examples(p.Sample))
+		fmt.Fprintf(out, "%s would be published again%s\nNothing is done without --execute.\n",
+			counted(*p.Selected-*p.Replayed, "event", "events"), examples(p.Sample))
 	default:
-		fmt.Fprintf(out, "%s for publication again; %d had changed before.\n", counted(*p.Replayed, "event waits", "events wait"), *p.Skipped)
+		fmt.Fprintf(out, "%s for publication again; %d had changed before.\n",
+			counted(*p.Replayed, "event waits", "events wait"), *p.Skipped)
 	}
 	if p.FailedAgain != nil {
 		fmt.Fprintf(out, "Of the %s, %s failed again, and %s not published yet.\n",
-			counted(*p.Replayed, "replayed event", "replayed events"), counted(*p.FailedAgain, "has", "have"), counted(*p.Pending, "is", "are"))
+			counted(*p.Replayed, "replayed event", "replayed events"),
+			counted(*p.FailedAgain, "has", "have"), counted(*p.Pending, "is", "are"))
 	}
 	return nil
 }

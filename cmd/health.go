@@ -19,7 +19,7 @@ import (
 
 const (
 	healthTimeout = 3 * time.Second
-	// maxHealthResponse is far above the size of a report.
+	// maxHealthResponse limits the bytes read of a response. A report is far smaller.
 	maxHealthResponse = 1 << 20
 )
 
@@ -50,7 +50,8 @@ otherwise.`,
 	return c
 }
 
-// checkHealth reads the report too, because a relay stays ready during an outage.
+// checkHealth returns an error unless the relay at address can publish. It reads the status report
+// as well as the probes, because a relay stays ready during an outage.
 func checkHealth(ctx context.Context, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
@@ -63,7 +64,8 @@ func checkHealth(ctx context.Context, address string) error {
 		return fmt.Errorf("no relay reports at %s: %w", address, err)
 	}
 	if r.State != report.Running {
-		err := fmt.Errorf("the relay is %s: database %s, schema %s, table %s, broker %s", r.State, r.Database.Code, r.Schema.Code, r.Table.Code, r.Broker.Code)
+		err := fmt.Errorf("the relay is %s: database %s, schema %s, table %s, broker %s",
+			r.State, r.Database.Code, r.Schema.Code, r.Table.Code, r.Broker.Code)
 		if r.SchemaRegistry != nil {
 			return fmt.Errorf("%w, schema registry %s", err, r.SchemaRegistry.Code)
 		}
@@ -78,7 +80,8 @@ func checkHealth(ctx context.Context, address string) error {
 }
 
 func askRelay(ctx context.Context, address, path string) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, nil) //nolint:gosec // The address is the user's own choice.
+	//nolint:gosec // The address is the user's own choice.
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// withoutURIs hides the connection strings among args, which errors of the flag parser and of files
-// would quote.
+// withoutURIs redacts the connection strings of args from an error. Errors about flags and files
+// quote their arguments, which would reveal a password.
 func withoutURIs(err error, args []string) error {
 	hidden := hideURIs(err.Error(), args)
 	if hidden == err.Error() {
@@ -21,8 +21,8 @@ func withoutURIs(err error, args []string) error {
 	return errors.New(hidden + "\nA URI is not shown, because it may hold a password. A database's URI belongs after --database-url.")
 }
 
-// refuseURIAsHelpTopic is needed because the help command prints an unknown topic itself, without
-// an error.
+// refuseURIAsHelpTopic makes `help URI` fail. Cobra would print the unknown topic itself, password
+// included, without returning an error that could be redacted.
 func refuseURIAsHelpTopic(root *cobra.Command) {
 	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
 		if c.Name() == "help" && slices.ContainsFunc(args, settings.LooksLikeURI) {

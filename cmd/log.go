@@ -9,7 +9,7 @@ import (
 	"golang.org/x/term"
 )
 
-// newLog writes for people on a terminal, and JSON anywhere else.
+// newLog returns a logger that writes readable text to a terminal, and JSON anywhere else.
 func newLog(verbose bool) *slog.Logger {
 	level := slog.LevelInfo
 	if verbose {

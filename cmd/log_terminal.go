@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// terminalHandler writes a line with time, level, message and short values. Sentences, such as
-// errors, follow on lines of their own.
+// terminalHandler formats log records for a terminal. The first line has the time, level, message
+// and one-word values. Longer values, such as errors, follow on lines of their own.
 type terminalHandler struct {
 	out   io.Writer
 	level slog.Level
@@ -24,7 +24,7 @@ func (h terminalHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return h
 }
 
-// WithGroup flattens groups, which only make lines longer.
+// WithGroup ignores the group, whose name would only make lines longer.
 func (h terminalHandler) WithGroup(string) slog.Handler { return h }
 
 func (h terminalHandler) Handle(_ context.Context, r slog.Record) error {

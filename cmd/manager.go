@@ -50,18 +50,24 @@ relayfleet-manager Deployment.`,
 	o := &f.options
 	c.Flags().DurationVar(&o.PollInterval, "poll-interval", 15*time.Second, "how often to poll the relays for their status; at least 5s")
 	c.Flags().StringVar(&o.RelayImage, "relay-image", "", "the relays' image (default: the manager's own image)")
-	c.Flags().StringSliceVar(&o.RelayPullSecrets, "relay-image-pull-secrets", nil, "image pull Secrets for all relays; they must exist in every namespace with a fleet")
+	c.Flags().StringSliceVar(&o.RelayPullSecrets, "relay-image-pull-secrets", nil,
+		"image pull Secrets for all relays; they must exist in every namespace with a fleet")
 	c.Flags().BoolVar(&o.LeaderElection, "leader-elect", false, "elect a leader, so that only one of several managers is active")
 	c.Flags().StringSliceVar(&o.Namespaces, "namespaces", nil, "the namespaces to serve (default: all)")
-	c.Flags().IntVar(&o.Limits.Fleets, "max-relays-per-namespace", 0, "the maximum number of fleets to run per namespace, oldest first; 0 means no limit")
+	c.Flags().IntVar(&o.Limits.Fleets, "max-relays-per-namespace", 0,
+		"the maximum number of fleets to run per namespace, oldest first; 0 means no limit")
 	c.Flags().Int32Var(&o.Limits.Replicas, "max-replicas", 0, "the maximum number of relays in any fleet; 0 means no limit")
-	c.Flags().BoolVar(&o.Limits.ForbidCloudRoles, "forbid-cloud-roles", false, "refuse spec.serviceAccount, identity.azure and identity.google, so that fleets cannot use cloud roles")
+	c.Flags().BoolVar(&o.Limits.ForbidCloudRoles, "forbid-cloud-roles", false,
+		"refuse spec.serviceAccount, identity.azure and identity.google, so that fleets cannot use cloud roles")
 	c.Flags().IntVar(&o.Upgrades, "max-upgrades", 5, "how many fleets to update at once after an operator upgrade; at least 1")
 	c.Flags().IntVar(&o.Workers, "workers", 8, "how many resources are reconciled at once")
 	c.Flags().StringVar(&o.ProbeAddress, "health-probe-bind-address", ":8081", "the address for the health probes; 0 turns them off")
-	c.Flags().StringVar(&o.MetricsAddress, "metrics-bind-address", "0", "the address for metrics, served over TLS to clients that the API server authorizes; 0 turns them off")
-	c.Flags().StringVar(&o.MetricsCertificate, "metrics-cert-dir", "", "a folder with tls.crt and tls.key for the metrics (default: a self-signed certificate)")
-	c.Flags().StringVar(&f.kubeconfig, "kubeconfig", "", "a kubeconfig file for the cluster to serve (default: the cluster that the manager runs in)")
+	c.Flags().StringVar(&o.MetricsAddress, "metrics-bind-address", "0",
+		"the address for metrics, served over TLS to clients that the API server authorizes; 0 turns them off")
+	c.Flags().StringVar(&o.MetricsCertificate, "metrics-cert-dir", "",
+		"a folder with tls.crt and tls.key for the metrics (default: a self-signed certificate)")
+	c.Flags().StringVar(&f.kubeconfig, "kubeconfig", "",
+		"a kubeconfig file for the cluster to serve (default: the cluster that the manager runs in)")
 	c.Flags().BoolVar(&f.verbose, "verbose", false, "enable debug logging")
 	return c
 }
@@ -96,8 +102,9 @@ const namespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace"
 func (f *managerFlags) locate() error {
 	o := &f.options
 	o.Pod.Name, o.Pod.Namespace, o.OutOfCluster = os.Getenv("POD_NAME"), os.Getenv("POD_NAMESPACE"), f.kubeconfig != ""
-	if o.Pod.Namespace == "" && (o.LeaderElection || !o.OutOfCluster) {
-		namespace, _ := os.ReadFile(namespaceFile) // There is none outside a pod.
+	needsNamespace := o.LeaderElection || !o.OutOfCluster
+	if needsNamespace && o.Pod.Namespace == "" {
+		namespace, _ := os.ReadFile(namespaceFile) // The file does not exist outside a pod.
 		o.Pod.Namespace = string(namespace)
 	}
 	if o.Pod.Namespace == "" && o.LeaderElection {

@@ -17,11 +17,11 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// managerProgram is the complete program, which the image has beside this one.
+// managerProgram is the binary that includes the operator. The image has it next to this one.
 const managerProgram = "relayfleet-manager"
 
-// addManager hands the command to managerProgram. Kubernetes' libraries would cost every relay
-// 20 MB (decision 0015).
+// addManager adds a manager command that executes managerProgram. Kubernetes' libraries would cost
+// every relay 20 MB (decision 0015).
 func addManager(root *cobra.Command) {
 	root.AddCommand(&cobra.Command{
 		Use:                "manager",
@@ -38,8 +38,8 @@ func addManager(root *cobra.Command) {
 	})
 }
 
-// validateManifests hands the file to managerProgram. That is a child process, because standard
-// input is already read.
+// validateManifests validates the file with managerProgram. It starts a child process instead of
+// calling exec, because the file may come from standard input, which is already consumed.
 func validateManifests(ctx context.Context, out io.Writer, file []byte) error {
 	program, err := findManager()
 	if err != nil {

@@ -43,7 +43,8 @@ schema apply" or "relayfleet relay --create".`,
 	}
 	c.Flags().StringVar(&f.config, "config", "", "the relays' settings file (required)")
 	c.Flags().BoolVar(&f.createTable, "create-table", false, "run schema apply, with grants to the relays' role")
-	c.Flags().StringVar(&f.ownerURIFile, "owner-uri-file", "", "a file with the connection URI of the table's owner (default: the relays' login)")
+	c.Flags().StringVar(&f.ownerURIFile, "owner-uri-file", "",
+		"a file with the connection URI of the table's owner (default: the relays' login)")
 	c.Flags().StringVar(&f.changes.Payload, "payload", "", "the payload type of a new table, as in schema apply")
 	c.Flags().StringVar(&f.changes.ExistingRows, "existing-rows", "", "publish or skip the rows of an existing table, as in schema apply")
 	c.Flags().BoolVar(&f.createTopic, "create-topic", false, "create the topic")
@@ -85,7 +86,8 @@ func (f *provisionFlags) run(ctx context.Context) error {
 	}
 }
 
-// provision makes the table first, so that applications can write events while the broker is down.
+// provision creates the table and the topic. The table comes first, so that applications can write
+// events while the broker is down.
 func (f *provisionFlags) provision(ctx context.Context, s settings.Settings, log *slog.Logger) *relay.ProvisionError {
 	if f.createTable {
 		if failure := relay.ProvisionTable(ctx, s, f.ownerURIFile, f.changes, &f.created); failure != nil {

@@ -52,7 +52,8 @@ Flags override environment variables, and both override the settings file.`,
 		RunE: func(c *cobra.Command, _ []string) error { return runRelay(c.Context(), &f) },
 	}
 	c.Flags().BoolVar(&f.create, "create", false, "create the table and the topic first, if they are missing")
-	c.Flags().BoolVar(&f.drain, "drain", false, "publish the events that are already waiting, then exit; the status is 1 if events are FAILED or refused")
+	c.Flags().BoolVar(&f.drain, "drain", false,
+		"publish the events that are already waiting, then exit; the status is 1 if events are FAILED or refused")
 	c.Flags().StringVar(&f.listen, "listen", defaultListen, "the address for the status report and the health probes; empty turns them off")
 	c.Flags().StringVar(&f.metrics, "metrics-listen", ":9090", "the address for Prometheus metrics; empty turns them off")
 	c.Flags().StringVar(&f.pprof, "pprof-listen", "", "the address for Go's profiles; a bare port listens on loopback (default: off)")
@@ -85,7 +86,8 @@ func runRelay(ctx context.Context, f *relayFlags) error {
 	}
 	defer opened.Close()
 
-	// An operator depends on the default ports. On a laptop, another program often has them.
+	// A standalone relay may run without a default port, which is often taken on a laptop. A relay
+	// that the operator manages may not, because the operator polls it.
 	isOptional := func(flag string) bool { return s.Fleet.UID == "" && !f.source.command.Flag(flag).Changed }
 	stopServing, err := serveAll(ctx, log, []endpoint{
 		{"reports", f.listen, report.Handler(tracker.Report, opened.Ready, opened.Live), 5 * time.Second, isOptional("listen")},
@@ -128,21 +130,24 @@ func drainResult(ctx context.Context, log *slog.Logger, delivery settings.Delive
 	case err != nil:
 		return err
 	case left.OldestUnsent > 0 || left.Blocked > 0:
-		log.Warn("outbox drained, except for events that are not due yet", "oldest", left.OldestUnsent.Round(time.Second).String(), "blocked", left.Blocked)
+		log.Warn("outbox drained, except for events that are not due yet",
+			"oldest", left.OldestUnsent.Round(time.Second).String(), "blocked", left.Blocked)
 	default:
 		log.Info("outbox drained")
 	}
 	return nil
 }
 
-// logStart points to --create, and logs the first claim: the relay makes that claim only when all
-// its dependencies work.
+// logStart returns an observer that suggests --create for a missing table or topic. It also logs
+// "relay ready" at the first claim, which happens only when all dependencies work.
 func logStart(log *slog.Logger, s settings.Settings) pipeline.Observer {
 	var ready sync.Once
 	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {
 		case pipeline.BreakerTripped:
-			if s.Fleet.UID == "" && (n.Cause.Code == problem.TableMissing || n.Cause.Code == problem.TopicMissing) {
+			isStandalone := s.Fleet.UID == ""
+			createWouldHelp := n.Cause.Code == problem.TableMissing || n.Cause.Code == problem.TopicMissing
+			if isStandalone && createWouldHelp {
 				log.Info("add --create to create a missing table or topic; the login needs permission to do so")
 			}
 		case pipeline.Claimed:
@@ -151,8 +156,8 @@ func logStart(log *slog.Logger, s settings.Settings) pipeline.Observer {
 	}
 }
 
-// serveRefusal reports unsupported settings to the operator, which would see an exit only as a
-// crash. Without an operator it returns err.
+// serveRefusal keeps a relay with unsupported settings idle, and serves a report that names them.
+// The operator would see an exit only as a crash. A standalone relay just returns err.
 func serveRefusal(ctx context.Context, f *relayFlags, err error) error {
 	data, readErr := os.ReadFile(f.source.config)
 	refused := settings.Refused(data)

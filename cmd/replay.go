@@ -51,13 +51,16 @@ func runReplay(ctx context.Context, f replayFlags) error {
 		return err
 	}
 	log := newLog(f.verbose).With(resourceAttr("replay", s.Fleet.Namespace, r.Name))
-	run, closeAll, err := relay.OpenReplay(s, r, func(err error) { log.Warn("replay failed, will retry", "error", err) }) //nolint:contextcheck // Opening connects nowhere.
+	logRetry := func(err error) { log.Warn("replay failed, will retry", "error", err) }
+	run, closeAll, err := relay.OpenReplay(s, r, logRetry) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return err
 	}
 	defer closeAll()
 	yes := func() bool { return true }
-	stopServing, err := serveAll(ctx, log, []endpoint{{"reports", f.listen, report.Handler(replayReport(ctx, s, r, run), yes, yes), 5 * time.Second, false}})
+	stopServing, err := serveAll(ctx, log, []endpoint{
+		{"reports", f.listen, report.Handler(replayReport(ctx, s, r, run), yes, yes), 5 * time.Second, false},
+	})
 	if err != nil {
 		return err
 	}
@@ -66,7 +69,8 @@ func runReplay(ctx context.Context, f replayFlags) error {
 	if r.Execute {
 		kind = "replay"
 	}
-	log.Info(kind+" starting", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "execute", r.Execute, "discard", r.Discard, "markFailed", r.MarkFailed)
+	log.Info(kind+" starting", "version", version, "table", s.Table.Schema+"."+s.Table.Name,
+		"execute", r.Execute, "discard", r.Discard, "markFailed", r.MarkFailed)
 	err = run.UntilDone(ctx)
 	logResult(log, kind, run.Progress())
 	if problem := writeResult(f.result, run.Progress()); problem != nil {
@@ -106,7 +110,8 @@ func logResult(log *slog.Logger, kind string, p report.Replay) {
 		"failedAgain", count(p.FailedAgain), "pending", count(p.Pending))
 }
 
-// writeResult writes in place, because the file may be a container's termination log.
+// writeResult writes the replay's result as JSON. It writes in place, without a rename, because the
+// file may be a container's termination log.
 func writeResult(path string, p report.Replay) error {
 	if path == "" {
 		return nil

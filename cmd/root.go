@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// interruptedStatus is that of a process killed by SIGTERM, so that the caller runs the command
-// again.
+// interruptedStatus is the exit status of an interrupted command. It equals that of a process
+// killed by SIGTERM, so that the caller runs the command again.
 const interruptedStatus = 128 + int(syscall.SIGTERM)
 
 var errInterrupted error = statusError{errors.New("interrupted: run the same command again to resume"), interruptedStatus}
@@ -60,15 +60,18 @@ func newRoot() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.AddCommand(newRelay(), newHealth(), newReplay(), newProvision(), newFailed(), newSchema(), newCompare(), newSelftest(), newValidate(), newVersion())
+	root.AddCommand(
+		newRelay(), newHealth(), newReplay(), newProvision(), newFailed(),
+		newSchema(), newCompare(), newSelftest(), newValidate(), newVersion(),
+	)
 	addManager(root)
 	refuseURIAsHelpTopic(root)
 	refuseUnknownSubcommands(root)
 	return root
 }
 
-// refuseUnknownSubcommands is needed because below the root, cobra answers a mistyped command with
-// help and status 0.
+// refuseUnknownSubcommands makes a mistyped subcommand an error. Below the root, cobra would print
+// help and exit with status 0.
 func refuseUnknownSubcommands(parent *cobra.Command) {
 	for _, c := range parent.Commands() {
 		if !c.Runnable() {

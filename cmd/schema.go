@@ -119,9 +119,13 @@ column in batches, and for --existing-rows skip.`,
 			case err != nil:
 				return err
 			case !missing && left.Refusal() != nil:
-				return errors.Join(writeReport(c.ErrOrStderr(), "text", left), fmt.Errorf("nothing was changed, because relays cannot use the table: %w", left.Refusal()))
+				return errors.Join(
+					writeReport(c.ErrOrStderr(), "text", left),
+					fmt.Errorf("nothing was changed, because relays cannot use the table: %w", left.Refusal()),
+				)
 			case !changes.DryRun:
-				// The table is made, so a record that refuses the fleet is shown, and fails no migration.
+				// Show a conflict with the recorded destination, but do not fail the migration for
+				// it: the table itself is ready.
 				shown, _ := checker.WithDestination(c.Context(), left, s)
 				return errors.Join(writeReport(c.ErrOrStderr(), "text", shown), verdict(left))
 			case !missing:
@@ -133,7 +137,8 @@ column in batches, and for --existing-rows skip.`,
 	source.add(c)
 	c.Flags().StringVar(&changes.Role, "role", "", "the relays' role, which gets the grants (default: no grants)")
 	c.Flags().BoolVar(&changes.DryRun, "dry-run", false, "print the statements without running them")
-	c.Flags().BoolVar(&changes.WithoutConstraints, "without-constraints", false, "add no CHECK constraints, for a table whose other writers would violate them")
+	c.Flags().BoolVar(&changes.WithoutConstraints, "without-constraints", false,
+		"add no CHECK constraints, for a table whose other writers would violate them")
 	c.Flags().StringVar(&changes.ExistingRows, "existing-rows", "",
 		"what to do with rows from before the first relay: publish, or skip, which marks them as published")
 	addCreationFlags(c, &changes)

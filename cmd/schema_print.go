@@ -23,8 +23,9 @@ type printFlags struct {
 	byKey, byPriority, retention bool
 }
 
-// defaultRoleNote goes to standard error, where a user who pipes the SQL to psql sees it. The note
-// is an SQL comment, because "docker run -t" and "2>&1" mix it into the SQL.
+// defaultRoleNote warns that the grants are for the default role. It goes to standard error, where
+// a user who pipes the SQL to psql sees it. The note is an SQL comment, because "docker run -t" and
+// "2>&1" mix it into the SQL.
 const defaultRoleNote = `-- Note: the grants are for the role "relayfleet", which must exist before this SQL runs.
 -- Name the role of your relays with --role, or leave its grants out with --role "".
 `
@@ -58,7 +59,8 @@ payload is then json, --own-schema is on, and grants are printed only with --rol
 	c.Flags().StringVar(&f.source.config, "config", "", "a settings file, instead of --preset; --table and --delivery override its values")
 	c.Flags().StringVar(&f.preset, "preset", "", "the table's layout: "+strings.Join(settings.Presets(), ", "))
 	c.Flags().StringVar(&f.source.table, "table", "public.outbox", "the outbox table, as schema.name")
-	c.Flags().StringVar(&f.source.delivery, "delivery", "", "AtLeastOnce (the default), or ExactlyOnce, which adds the table relayfleet_journal")
+	c.Flags().StringVar(&f.source.delivery, "delivery", "",
+		"AtLeastOnce (the default), or ExactlyOnce, which adds the table relayfleet_journal")
 	f.source.command = c
 	f.source.addVariables("config", "table", "delivery")
 	c.Flags().StringVar(&f.changes.Role, "role", "relayfleet", `the relays' role, which must exist and gets the grants; "" leaves them out`)
@@ -75,7 +77,7 @@ func (f *printFlags) ddl() (string, error) {
 		return "", err
 	}
 	switch {
-	case f.preset != "": // The flag wins over the variable of --config.
+	case f.preset != "": // --preset overrides RELAYFLEET_CONFIG.
 		return f.presetDDL()
 	case f.source.config == "":
 		return "", errors.New("--preset is required, or a settings file in --config")
@@ -90,7 +92,10 @@ func (f *printFlags) presetDDL() (string, error) {
 	if delivery != settings.AtLeastOnce && delivery != settings.ExactlyOnce {
 		return "", errors.New("--delivery is neither AtLeastOnce nor ExactlyOnce")
 	}
-	use := schema.Use{Order: sqlstore.Order{ByKey: f.byKey, Halt: f.byKey, ByPriority: f.byPriority}, ExactlyOnce: delivery == settings.ExactlyOnce}
+	use := schema.Use{
+		Order:       sqlstore.Order{ByKey: f.byKey, Halt: f.byKey, ByPriority: f.byPriority},
+		ExactlyOnce: delivery == settings.ExactlyOnce,
+	}
 	if f.retention {
 		use.Retention = &sqlstore.Retention{Window: time.Hour} // Every window needs the same index.
 	}
@@ -101,7 +106,8 @@ func (f *printFlags) presetDDL() (string, error) {
 	return f.changes.Print(f.preset, outbox.Table(table), use)
 }
 
-// settingsDDL replaces the defaults of the flags by what relay --create does.
+// settingsDDL returns the DDL for a settings file. Omitted flags default to what `relay --create`
+// does.
 func (f *printFlags) settingsDDL() (string, error) {
 	isSet := f.source.command.Flags().Changed
 	if !isSet("table") {

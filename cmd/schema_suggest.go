@@ -62,7 +62,8 @@ no mapping would let relays use the table.`,
 }
 
 func readTable(ctx context.Context, database settings.Database, name string) (suggest.Table, error) {
-	db, err := postgres.Open(postgres.Config{Database: database, ApplicationName: "relayfleet schema", MaxConnections: 1}) //nolint:contextcheck // It does not connect.
+	config := postgres.Config{Database: database, ApplicationName: "relayfleet schema", MaxConnections: 1}
+	db, err := postgres.Open(config) //nolint:contextcheck // It does not connect.
 	if err != nil {
 		return suggest.Table{}, err
 	}
@@ -70,8 +71,8 @@ func readTable(ctx context.Context, database settings.Database, name string) (su
 	return suggest.Read(ctx, db, name)
 }
 
-// previewApply returns the statements of a dry run, and what else the user should know of it. A
-// failed preview does not make the suggestion useless, so it is no error.
+// previewApply returns the statements and warnings of a dry run of `schema apply`. A failed dry run
+// is only another warning, because the suggestion is still useful.
 func previewApply(ctx context.Context, suggestion suggest.Suggestion, database settings.Database) (statements, problems []string) {
 	changes := schema.Changes{
 		DryRun: true,
@@ -81,7 +82,8 @@ func previewApply(ctx context.Context, suggestion suggest.Suggestion, database s
 	checked, err := dryRun(ctx, suggestion.Assumed(), database, changes)
 	isAboutHistory := func(f schema.Finding) bool { return f.Code == problem.StatusUnmapped }
 	if i := slices.IndexFunc(checked.Findings, isAboutHistory); err == nil && i >= 0 {
-		problems = append(problems, "schema apply needs --existing-rows publish, which is assumed here, or skip: "+checked.Findings[i].Message)
+		problems = append(problems,
+			"schema apply needs --existing-rows publish, which is assumed here, or skip: "+checked.Findings[i].Message)
 		changes.ExistingRows, changes.Note = schema.PublishRows, nil
 		checked, err = dryRun(ctx, suggestion.Assumed(), database, changes)
 	}
@@ -113,7 +115,8 @@ func dryRun(ctx context.Context, file []byte, database settings.Database, change
 	return checker.Apply(ctx, changes)
 }
 
-// writeOpenPoints repeats what needs the user, who does not see the output if it goes to a file.
+// writeOpenPoints lists the values that the user must fill in, and the problems. The YAML has them
+// too, but it is often redirected to a file.
 func writeOpenPoints(w io.Writer, suggestion suggest.Suggestion, problems []string) {
 	for _, e := range suggestion.Open() {
 		fmt.Fprintln(w, printable(e.Comment()))

@@ -15,10 +15,12 @@ import (
 	"github.com/relayfleet/relayfleet/relay/selftest"
 )
 
-// maxKills bounds the memory: all events and records of a test are held at once.
+// maxKills is the largest --kills. It bounds memory use, because all events and records of a test
+// are held at once.
 const maxKills = 200
 
-// verdicts have their own exit statuses, so that a pipeline can tell them from an error.
+// verdicts has the exit status and explanation of each verdict. None has status 1, so that a script
+// can tell a verdict from an error.
 var verdicts = map[selftest.Verdict]struct {
 	status  int
 	meaning string
@@ -56,7 +58,8 @@ error.`,
 	}
 	f.source.add(c)
 	c.Flags().StringVar(&f.options.Topic, "scratch-topic", "", "an existing, empty topic for the events of the test (required)")
-	c.Flags().StringVar(&f.options.OwnerURIFile, "owner-uri-file", "", "a file with the connection URI of a role that may create a schema (default: the relays' login)")
+	c.Flags().StringVar(&f.options.OwnerURIFile, "owner-uri-file", "",
+		"a file with the connection URI of a role that may create a schema (default: the relays' login)")
 	c.Flags().BoolVar(&f.options.IgnorePublications, "ignore-publications", false,
 		"run despite a publication FOR ALL TABLES; only if it has no subscriber, which the test would stop")
 	c.Flags().IntVar(&f.options.Kills, "kills", 15, "the number of relays to kill; each takes about three seconds")
@@ -102,8 +105,8 @@ func (f *selftestFlags) run(c *cobra.Command) error {
 	return err
 }
 
-// selftestSignals are caught until the schema is removed, so that a second Ctrl-C leaves nothing
-// behind. A hang-up is among them, unless the command runs under nohup.
+// selftestSignals returns the signals to catch until the scratch schema is removed, so that a
+// second Ctrl-C leaves nothing behind. It includes SIGHUP, except under nohup.
 func selftestSignals() []os.Signal {
 	if signal.Ignored(syscall.SIGHUP) {
 		return []os.Signal{syscall.SIGTERM, os.Interrupt}

@@ -21,12 +21,12 @@ type endpoint struct {
 	address      string
 	handler      http.Handler
 	writeTimeout time.Duration
-	// optional: the endpoint is left out if it cannot listen.
+	// optional skips the endpoint, instead of failing, if its address is unavailable.
 	optional bool
 }
 
-// serveAll serves until stop is called, not until ctx ends, so that a relay reports during its
-// shutdown.
+// serveAll starts the endpoints. They run until stop is called, not until ctx ends, so that a relay
+// still reports during its shutdown.
 func serveAll(ctx context.Context, log *slog.Logger, endpoints []endpoint) (stop func(), err error) {
 	var stops []func()
 	stop = func() {
@@ -71,7 +71,7 @@ func (e endpoint) serve(ctx context.Context, log *slog.Logger) (stop func(), err
 	return func() { _ = server.Close(); <-ended }, nil
 }
 
-// withColon makes an address of a bare port.
+// withColon turns a bare port such as "8080" into ":8080".
 func withColon(address string) string {
 	if _, err := strconv.ParseUint(address, 10, 16); err == nil {
 		return ":" + address
@@ -79,7 +79,7 @@ func withColon(address string) string {
 	return address
 }
 
-// loopback completes an address that names no host.
+// loopback adds the host 127.0.0.1 to an address that has none.
 func loopback(address string) string {
 	host, port, err := net.SplitHostPort(withColon(address))
 	if err != nil || host != "" {

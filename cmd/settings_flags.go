@@ -12,20 +12,20 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// settingsFlags give a command its settings. A flag wins over its variable, and both win over the
-// file.
+// settingsFlags are the flags from which a command loads its settings. A flag overrides its
+// environment variable, and both override the settings file.
 type settingsFlags struct {
-	// publishes: the command needs brokers and a topic.
+	// publishes is set if the command needs brokers and a topic.
 	publishes bool
-	// hasOwnTopic: the command publishes, but not to the fleet's topic, which it does not need.
+	// hasOwnTopic is set if the command publishes to a topic of its own, so --topic is optional.
 	hasOwnTopic bool
-	// asOwner: the command changes the table, so it does not use the login of the settings file.
+	// asOwner is set if the command needs the table owner's login instead of the relays'.
 	asOwner bool
 
 	config, databaseURL, uriFile, table, brokers, topic, delivery string
 
 	command *cobra.Command
-	// withVariable are the names of the flags that have a variable.
+	// withVariable lists the flags that an environment variable can set.
 	withVariable []string
 }
 
@@ -47,13 +47,14 @@ func (f *settingsFlags) add(c *cobra.Command) {
 		unneeded = "; not required"
 	}
 	c.Flags().StringVar(&f.topic, "topic", "", "the topic for rows that do not specify one"+unneeded)
-	c.Flags().StringVar(&f.delivery, "delivery", "", "AtLeastOnce, or ExactlyOnce, which needs the table relayfleet_journal; without a settings file, AtLeastOnce")
+	c.Flags().StringVar(&f.delivery, "delivery", "",
+		"AtLeastOnce, or ExactlyOnce, which needs the table relayfleet_journal; without a settings file, AtLeastOnce")
 	f.addVariables("config", "database-url", "table", "brokers", "topic", "delivery")
 }
 
-// addVariables gives flags a variable. It is read by load and not as the flag's default, which
-// --help would print. No such flag may end in "port" or "host": Kubernetes sets variables of these
-// names for every Service.
+// addVariables lets RELAYFLEET_* environment variables set the flags. They are not used as the
+// flags' defaults, because --help would print their values. No such flag may end in "port" or
+// "host": Kubernetes sets variables with those endings for every Service.
 func (f *settingsFlags) addVariables(flags ...string) {
 	for _, name := range flags {
 		f.command.Flag(name).Usage += " [$" + variableOf(name) + "]"
@@ -84,15 +85,16 @@ func (f *settingsFlags) load() (settings.Settings, error) {
 }
 
 func (f *settingsFlags) readVariables() error {
-	if f.isOperators() {
+	if f.isWrittenByOperator() {
 		return nil
 	}
 	for _, name := range f.withVariable {
 		flag := f.command.Flag(name)
 		value, isSet := os.LookupEnv(variableOf(name))
-		// Compose passes an unset variable on as an empty one. Only for an address does that mean
-		// something: none.
-		if flag.Changed || !isSet || value == "" && !strings.HasSuffix(name, "listen") {
+		// An empty variable counts as unset, because Docker Compose passes unset variables as
+		// empty. The exception is a listen address, where empty turns the endpoint off.
+		countsAsUnset := value == "" && !strings.HasSuffix(name, "listen")
+		if flag.Changed || !isSet || countsAsUnset {
 			continue
 		}
 		if name != "database-url" && isMisplacedURI(value) {
@@ -105,9 +107,9 @@ func (f *settingsFlags) readVariables() error {
 	return nil
 }
 
-// isOperators reports whether the operator has written the file. The resource alone then decides,
-// whatever variables a pod has.
-func (f *settingsFlags) isOperators() bool {
+// isWrittenByOperator reports whether the operator has written the settings file. Environment
+// variables are then ignored, so that the OutboxRelay alone decides.
+func (f *settingsFlags) isWrittenByOperator() bool {
 	data, err := os.ReadFile(f.config)
 	return err == nil && settings.Sets(data, "fleet.uid")
 }
@@ -125,8 +127,12 @@ func misplacedURI(place string) error {
 
 func (f *settingsFlags) overrides() (settings.Overrides, error) {
 	o := settings.Overrides{
-		DatabaseURL: f.databaseURL, URIFile: f.uriFile, Topic: f.topic, Brokers: parseBrokers(f.brokers), DatabaseOnly: !f.publishes || f.hasOwnTopic,
-		Delivery: settings.Delivery(f.delivery),
+		DatabaseURL:  f.databaseURL,
+		URIFile:      f.uriFile,
+		Topic:        f.topic,
+		Brokers:      parseBrokers(f.brokers),
+		DatabaseOnly: !f.publishes || f.hasOwnTopic,
+		Delivery:     settings.Delivery(f.delivery),
 	}
 	for _, name := range []string{"config", "uri-file", "table", "brokers", "topic", "delivery"} {
 		if flag := f.command.Flag(name); flag != nil && isMisplacedURI(flag.Value.String()) {

@@ -48,11 +48,12 @@ do for a relay.`,
 	return c
 }
 
-// manifestKey tells manifests from settings, also in a file that is not valid YAML.
+// manifestKey matches a key that Kubernetes manifests have and settings files lack. Unlike a
+// parser, it also works on invalid YAML.
 var manifestKey = regexp.MustCompile(`(?m)^[^#\n]*\b(apiVersion["' ]*:|kind\W+Outbox)`)
 
-// validateSettings is settingsFlags.load for a file that may be a pipe, which can be read only
-// once.
+// validateSettings validates a settings file together with the flags. Unlike settingsFlags.load, it
+// takes the content, because the file may be a pipe that can be read only once.
 func validateSettings(f *settingsFlags, name string, file []byte) error {
 	if err := settings.CheckSpaces(file); err != nil {
 		return err
@@ -72,7 +73,8 @@ func validateSettings(f *settingsFlags, name string, file []byte) error {
 
 var lineEnd = regexp.MustCompile(`\r\n?`)
 
-// readText returns UTF-8 with \n as line end. Windows PowerShell redirects output as UTF-16.
+// readText reads a file, or stdin for "-", and converts it to UTF-8 with \n line endings. Windows
+// PowerShell redirects output as UTF-16.
 func readText(name string, stdin io.Reader) (text []byte, err error) {
 	if name == "-" {
 		text, err = io.ReadAll(stdin)

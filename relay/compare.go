@@ -37,7 +37,8 @@ func Compare(ctx context.Context, s settings.Settings, options compare.Options) 
 	return compare.Run(ctx, compare.Config{Options: options, Settings: s, Table: table, Kafka: kafka, NewRegistry: unobservedRegistry})
 }
 
-// unobservedRegistry reports to no observer. Its failures show in the refusals of events.
+// unobservedRegistry returns a schema registry client without logs or metrics. Its failures still
+// show as encoding errors of events.
 func unobservedRegistry(s settings.Settings) (*registry.Registry, error) {
 	if s.SchemaRegistry == nil {
 		return nil, nil //nolint:nilnil // Encoders take nil for no registry.

@@ -12,9 +12,15 @@ import (
 )
 
 func databaseConfig(s settings.Settings, name string) postgres.Config {
-	c := postgres.Config{Database: s.Database, ApplicationName: clientName(name), MaxConnections: poolSize, Lease: s.Lease(), ByShard: s.Mapping.ByShard()}
+	c := postgres.Config{
+		Database:        s.Database,
+		ApplicationName: clientName(name),
+		MaxConnections:  poolSize,
+		Lease:           s.Lease(),
+		ByShard:         s.Mapping.ByShard(),
+	}
 	if c.ByShard {
-		c.MaxConnections-- // The session that holds the shards takes its place.
+		c.MaxConnections-- // Leave one connection for the session that holds the shard locks.
 	}
 	return c
 }

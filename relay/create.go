@@ -40,11 +40,12 @@ func summaryOf(statement string) string {
 	return ""
 }
 
-// Create makes what is missing of table and topic, with the relay's own logins. It waits for a
-// database or broker that is still starting, and fails for a cause that needs a user.
+// Create creates the table and the topic if they are missing, with the relay's own logins. It waits
+// for a database or broker that is still starting, but fails on errors that a user must fix.
 func (r *Relay) Create(ctx context.Context) error {
 	if r.settings.Database.Pooling == settings.PoolingTransaction {
-		return errors.New("--create needs a session, which database.pooling Transaction lacks: run `relayfleet schema apply` with a direct URL")
+		return errors.New("--create needs a session, which database.pooling Transaction lacks: " +
+			"run `relayfleet schema apply` with a direct URL")
 	}
 	var limits destination.Limits
 	err := r.retryOutages(ctx, pipeline.Database, func(ctx context.Context) (err error) {
@@ -85,7 +86,9 @@ func refuseNewTable(ctx context.Context, db *postgres.DB, s settings.Settings, l
 }
 
 // ensureTopic creates the topic if it is missing and the fleet may create it.
-func ensureTopic(ctx context.Context, producer *publish.Producer, topic publish.NewTopic, limits destination.Limits) (created bool, err error) {
+func ensureTopic(
+	ctx context.Context, producer *publish.Producer, topic publish.NewTopic, limits destination.Limits,
+) (created bool, err error) {
 	if limits.Topic == nil {
 		return producer.EnsureTopic(ctx, topic)
 	}
@@ -117,7 +120,7 @@ func (r *Relay) createTable(ctx context.Context) error {
 
 func (r *Relay) applySchema(ctx context.Context, db *postgres.DB) error {
 	checker := newChecker(r.settings, db, r.settings.TableMapping())
-	if err := r.refuseHistory(ctx, db, checker); err != nil {
+	if err := r.refuseExistingRows(ctx, db, checker); err != nil {
 		return err
 	}
 	left, err := checker.Apply(ctx, schema.Changes{
@@ -136,7 +139,8 @@ func (r *Relay) applySchema(ctx context.Context, db *postgres.DB) error {
 		return nil
 	}
 	if err != nil && postgres.Classify(err).Code != problem.Unreachable {
-		return permanentError{fmt.Errorf("%w\n`relayfleet schema check` shows what is missing, and `relayfleet schema apply` prepares the table as its owner", err)}
+		return permanentError{fmt.Errorf("%w\n"+
+			"`relayfleet schema check` shows what is missing, and `relayfleet schema apply` prepares the table as its owner", err)}
 	}
 	return err
 }
@@ -153,18 +157,20 @@ func blockingFindings(found schema.Report) error {
 	return errors.Join(all...)
 }
 
-// refuseHistory fails for a table whose rows another program may have published already. Adding the
-// relay's columns would make all those rows look unpublished.
-func (r *Relay) refuseHistory(ctx context.Context, db *postgres.DB, checker *schema.Checker) error {
-	if found, err := mayHoldHistory(ctx, db, checker, outbox.Table(r.settings.Table)); err != nil || !found {
+// refuseExistingRows fails for a table whose rows another program may have published already.
+// Adding the relay's columns would make all those rows look unpublished.
+func (r *Relay) refuseExistingRows(ctx context.Context, db *postgres.DB, checker *schema.Checker) error {
+	if found, err := mayHavePublishedRows(ctx, db, checker, outbox.Table(r.settings.Table)); err != nil || !found {
 		return err
 	}
-	return permanentError{fmt.Errorf("%s.%s holds rows and lacks the relay's columns, so they may have been published already. Nothing in it was changed.\n"+
-		"Decide with `relayfleet schema apply --existing-rows publish|skip`, or choose another --table", r.settings.Table.Schema, r.settings.Table.Name)}
+	return permanentError{fmt.Errorf("%s.%s holds rows and lacks the relay's columns, so they may have been published already. "+
+		"Nothing in it was changed.\n"+
+		"Decide with `relayfleet schema apply --existing-rows publish|skip`, or choose another --table",
+		r.settings.Table.Schema, r.settings.Table.Name)}
 }
 
-// mayHoldHistory is true for a table that has rows and lacks columns of relays.
-func mayHoldHistory(ctx context.Context, db *postgres.DB, checker *schema.Checker, table outbox.Table) (bool, error) {
+// mayHavePublishedRows reports whether the table has rows but lacks the relay's columns.
+func mayHavePublishedRows(ctx context.Context, db *postgres.DB, checker *schema.Checker, table outbox.Table) (bool, error) {
 	found, err := checker.CheckAll(ctx)
 	if err != nil || !slices.ContainsFunc(found.Findings, func(f schema.Finding) bool { return f.Code == problem.ColumnsMissing }) {
 		return false, err
@@ -172,11 +178,11 @@ func mayHoldHistory(ctx context.Context, db *postgres.DB, checker *schema.Checke
 	return outbox.HasRows(ctx, db, table)
 }
 
-// permanentError is an error that no retry ends, whatever its code.
+// permanentError marks an error that retryOutages must not retry, whatever its problem code.
 type permanentError struct{ error }
 
-// retryOutages reports an outage as the pipeline's circuit breakers do, so that log, report and
-// drain show it.
+// retryOutages repeats step until it succeeds or fails permanently. It reports an outage as the
+// pipeline's circuit breakers do, so that the log, the status report and a drain all see it.
 func (r *Relay) retryOutages(ctx context.Context, d pipeline.Dependency, step func(context.Context) error) error {
 	began, reported := time.Now(), problem.OK
 	for {

@@ -50,7 +50,7 @@ func (r *Relay) followCredentials(of report.Credentials, diagnoseAs pipeline.Dep
 			if err := refresh(ctx); err != nil {
 				cause = Diagnose(diagnoseAs, err)
 			}
-			if ctx.Err() == nil && !isLateRenewal(cause) && !cause.Same(last) {
+			if ctx.Err() == nil && !isTokenServiceDown(cause) && !cause.Same(last) {
 				last = cause
 				r.observe(pipeline.CredentialsChecked{Of: of, Cause: cause})
 			}
@@ -58,7 +58,9 @@ func (r *Relay) followCredentials(of report.Credentials, diagnoseAs pipeline.Dep
 	}
 }
 
-// isLateRenewal is true if a token service has not answered, which says nothing of the credentials.
-func isLateRenewal(p problem.Problem) bool {
-	return p.Code == problem.Unreachable && (slices.Contains(p.Details, problem.DetailIdentity) || slices.Contains(p.Details, problem.DetailTokenEndpoint))
+// isTokenServiceDown reports whether a token service did not respond. The credentials themselves
+// may still be valid.
+func isTokenServiceDown(p problem.Problem) bool {
+	isAboutTokenService := slices.Contains(p.Details, problem.DetailIdentity) || slices.Contains(p.Details, problem.DetailTokenEndpoint)
+	return p.Code == problem.Unreachable && isAboutTokenService
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
-// Diagnose translates an error of a dependency for the pipeline.
+// Diagnose classifies an error of the database, the broker or the schema registry as a Problem.
 func Diagnose(d pipeline.Dependency, err error) problem.Problem {
 	if d != pipeline.Broker && d != pipeline.SchemaRegistry {
 		p := postgres.Classify(err)

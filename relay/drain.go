@@ -182,7 +182,8 @@ func (d *Drain) wait(ctx context.Context, table drainedTable, idleLimit time.Dur
 	return event.Backlog{}, context.Cause(ctx)
 }
 
-// withoutNewRows keeps rows that have arrived during the drain from being reported as not due yet.
+// withoutNewRows clears the sample's unsent and blocked figures if only rows that arrived during
+// the drain are left. Those rows must not be reported as "not due yet".
 func (d *Drain) withoutNewRows(b event.Backlog) event.Backlog {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -200,7 +201,8 @@ func (d *Drain) takeIdle() bool {
 	return idle
 }
 
-// isDrained judges by the whole table, so it also waits for the shards and claims of other relays.
+// isDrained records a backlog sample, and reports whether nothing is left to publish. The sample
+// covers the whole table, so a drain also waits for the work of other relays.
 func (d *Drain) isDrained(b event.Backlog, table event.Capabilities) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -241,7 +243,8 @@ func (d *Drain) reasonToGiveUp(idleLimit time.Duration) error {
 		row := slices.Min(slices.Collect(maps.Keys(refused)))
 		return fmt.Errorf("events are refused and wait for a retry (%d), such as row %s: %s", len(refused), row, refused[row])
 	case waited > idleLimit:
-		return fmt.Errorf("no event was published for %s, apart from any that arrived during the drain: the log or `relayfleet schema check` names the cause", idleLimit)
+		return fmt.Errorf("no event was published for %s, apart from any that arrived during the drain: "+
+			"the log or `relayfleet schema check` names the cause", idleLimit)
 	default:
 		return nil
 	}

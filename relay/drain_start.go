@@ -10,14 +10,15 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-// Beside a busy application the table is never empty, and the relay never idle. So a drain also
-// follows the rows that were committed at its start. It does not hold new rows back: the relay
-// publishes them in their usual turn until the drain ends.
+// While an application keeps writing, the table is never empty and the relay is never idle. So a
+// drain also tracks the rows that were committed at its start, and ends when those are published.
+// Until then, the relay publishes newer rows as usual.
 
 // listingPace spaces the listings, which are the queries for the rows that are left.
 var listingPace = job.Pace{Factor: 20, Min: time.Second, Max: 10 * time.Second}
 
-// lister returns the rows of sqlstore.Table.RowsLeft. Its first success marks the start.
+// lister lists the rows that a drain still waits for (see sqlstore.Table.RowsLeft). Its first
+// successful call defines the start of the drain.
 type lister func(context.Context) ([]sqlstore.WaitingRow, error)
 
 func (r *Relay) listerOfRowsLeft() lister {

@@ -49,7 +49,7 @@ func (r *Relay) listenerChanged(working bool, err error) {
 	r.observe(pipeline.ListenerChanged{Err: err})
 }
 
-// schemaChecked takes the result of each run of the job checkSchema.
+// schemaChecked logs and reports the findings of a schema check.
 func (r *Relay) schemaChecked(findings []schema.Finding) {
 	findings = slices.Concat(findings, r.keySubjectFindings())
 	r.findingsLog.LogNew(r.log, findings)
@@ -61,7 +61,12 @@ func (r *Relay) auditProgress(ctx context.Context) { r.auditor.Run(ctx, r.store.
 // checkSchemaAfterAudit asks for a schema check when the fleet stops publishing for no known cause,
 // because a finding may explain it.
 func (r *Relay) checkSchemaAfterAudit(notice pipeline.Notice) {
-	if n, ok := notice.(pipeline.Audited); ok && n.IsNotPublishing() && !n.WasNotPublishing && n.Dependency == "" {
+	n, ok := notice.(pipeline.Audited)
+	if !ok {
+		return
+	}
+	hasJustStopped := n.IsNotPublishing() && !n.WasNotPublishing
+	if hasJustStopped && n.Dependency == "" {
 		r.requestSchemaCheck()
 	}
 }
@@ -81,8 +86,8 @@ func (r *Relay) watchJournal(ctx context.Context) {
 
 const watchNewConnectionsEvery = 5 * time.Second
 
-// watchNewConnections reports what the pool has learnt in the course of its work, because open
-// sessions hide a database that takes no new ones.
+// watchNewConnections reports when the pool has recently failed to open a connection. Otherwise
+// nobody would notice, because the relay keeps working on its open connections.
 func (r *Relay) watchNewConnections(ctx context.Context) {
 	for last := (problem.Problem{Code: problem.OK}); job.Sleep(ctx, watchNewConnectionsEvery) == nil; {
 		cause := problem.Problem{Code: problem.OK}
@@ -114,7 +119,9 @@ func (r *Relay) watchBroker(ctx context.Context) {
 		if !r.BrokerAvailable() || r.askBroker(ctx) == nil || job.Sleep(ctx, askAgainAfter) != nil {
 			continue
 		}
-		if err := r.askBroker(ctx); err != nil && ctx.Err() == nil && !r.hasSent.Load() && r.BrokerAvailable() {
+		err := r.askBroker(ctx)
+		hasFailedAgain := err != nil && ctx.Err() == nil
+		if hasFailedAgain && !r.hasSent.Load() && r.BrokerAvailable() {
 			r.BrokerFailed(err)
 		}
 	}
@@ -135,7 +142,8 @@ const (
 	// watchLimitsEvery bounds how long an event for a working topic waits when all earlier events were
 	// for a failing topic, which has tripped the circuit breaker. See lookForWorkingTopics.
 	watchLimitsEvery = 500 * time.Millisecond
-	// lookTimeout keeps a slow server from delaying the notices.
+	// lookTimeout limits lookForWorkingTopics, so that a slow server cannot stall
+	// watchKafkaCluster.
 	lookTimeout = 3 * time.Second
 )
 
@@ -154,7 +162,7 @@ func (r *Relay) watchKafkaCluster(ctx context.Context) {
 		state := r.kafkaCluster.Snapshot()
 		r.noticeKafkaCluster(last, state)
 		if state.IsDisputed {
-			r.stopInDispute(ctx)
+			r.stopIfClustersDiffer(ctx)
 		}
 		r.lookForWorkingTopics(ctx, state)
 		last = state
@@ -173,7 +181,8 @@ func (r *Relay) noticeKafkaCluster(last, state publish.ClusterSnapshot) {
 				unavailable = append(unavailable, pipeline.RefusingTopic(refusal))
 			}
 		}
-		r.observe(pipeline.TopicsRefusing{Topics: append(unavailable, wrong...)}) // A report has only the first few, and must not miss an outage.
+		// Unavailable topics come first, because a report has room for only a few topics.
+		r.observe(pipeline.TopicsRefusing{Topics: append(unavailable, wrong...)})
 	}
 	if state.RequestSize != last.RequestSize {
 		r.log.Warn("broker closes the connection on large requests, request size lowered",

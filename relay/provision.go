@@ -49,7 +49,9 @@ func failedStep(step report.ProvisionStep, d pipeline.Dependency, err error) *Pr
 // ProvisionTable does what `schema apply` does, and grants the relays' role what it needs. It
 // connects as the owner in ownerURIFile, or with the relays' own login if that is empty. It adds
 // what it has made to created.
-func ProvisionTable(ctx context.Context, s settings.Settings, ownerURIFile string, changes schema.Changes, created *report.Created) *ProvisionError {
+func ProvisionTable(
+	ctx context.Context, s settings.Settings, ownerURIFile string, changes schema.Changes, created *report.Created,
+) *ProvisionError {
 	db, err := postgres.Open(databaseConfig(s, "provision")) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return failedStep(report.StepDatabase, pipeline.Database, err)
@@ -83,7 +85,10 @@ func ProvisionTable(ctx context.Context, s settings.Settings, ownerURIFile strin
 	}
 }
 
-func provisionFor(ctx context.Context, relays postgres.Identity, s settings.Settings, ownerURIFile string, changes schema.Changes, created *report.Created) *ProvisionError {
+func provisionFor(
+	ctx context.Context, relays postgres.Identity, s settings.Settings,
+	ownerURIFile string, changes schema.Changes, created *report.Created,
+) *ProvisionError {
 	config := schema.AdminConfig(databaseConfig(s, ""), ownerURIFile)
 	if ownerURIFile == "" {
 		config.Database = s.Database
@@ -98,18 +103,21 @@ func provisionFor(ctx context.Context, relays postgres.Identity, s settings.Sett
 		return failedStep(report.StepOwner, pipeline.Database, err)
 	}
 	if owner.Database != relays.Database {
-		return failedStep(report.StepSameDatabase, pipeline.Database, errors.New("the owner's URI names another database than the relays use"))
+		return failedStep(report.StepSameDatabase, pipeline.Database,
+			errors.New("the owner's URI names another database than the relays use"))
 	}
 	changes.Role = relays.Role
-	if err := applyAndNote(ctx, ownersSettings(s), db, changes, created); err != nil {
+	if err := applyAndRecordCreated(ctx, ownersSettings(s), db, changes, created); err != nil {
 		return failedStep(report.StepTable, pipeline.Database, err)
 	}
 	return nil
 }
 
-// applyAndNote asks the catalog whether the table is new, because a later statement can fail after
-// the table was created.
-func applyAndNote(ctx context.Context, s settings.Settings, db *postgres.DB, changes schema.Changes, created *report.Created) error {
+// applyAndRecordCreated applies the schema changes, and records in created what is new. It looks
+// the table up even after an error, because a later statement can fail after the table was created.
+func applyAndRecordCreated(
+	ctx context.Context, s settings.Settings, db *postgres.DB, changes schema.Changes, created *report.Created,
+) error {
 	existed, err := outbox.Exists(ctx, db, outbox.Table(s.Table))
 	if err != nil {
 		return err
@@ -131,10 +139,13 @@ func applyAndNote(ctx context.Context, s settings.Settings, db *postgres.DB, cha
 func applyAsOwner(ctx context.Context, s settings.Settings, db *postgres.DB, changes schema.Changes) error {
 	checker := newChecker(s, db, s.TableMapping())
 	if s.Mapping.ByShard() && changes.ExistingRows == "" {
-		if found, err := mayHoldHistory(ctx, db, checker, outbox.Table(s.Table)); err != nil {
+		if found, err := mayHavePublishedRows(ctx, db, checker, outbox.Table(s.Table)); err != nil {
 			return err
 		} else if found {
-			return &problem.Problem{Code: problem.StatusUnmapped, Err: errors.New("the table holds rows and lacks the relays' columns, so they may have been published already")}
+			return &problem.Problem{
+				Code: problem.StatusUnmapped,
+				Err:  errors.New("the table holds rows and lacks the relays' columns, so they may have been published already"),
+			}
 		}
 	}
 	left, err := checker.Apply(ctx, changes)
@@ -167,8 +178,9 @@ func ProvisionTopic(ctx context.Context, s settings.Settings, topic publish.NewT
 	}
 }
 
-// readCreationLimits connects to the database only if the fleet protects its destination. For any
-// other fleet, the Job that creates the topic has no login to the database.
+// readCreationLimits reads whether the recorded destination forbids a new table or topic. It
+// connects only if the fleet protects its destination. For any other fleet, the Job that creates
+// the topic has no database login.
 func readCreationLimits(ctx context.Context, s settings.Settings) (destination.Limits, error) {
 	if !s.Destination.IsProtected() {
 		return destination.Limits{}, nil

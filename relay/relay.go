@@ -33,10 +33,10 @@ const (
 	// More workers bring no measurable gain with claims in rows, and cost 2 MB each with claims by
 	// shard.
 	rowWorkers, shardWorkers = 3, 4
-	// poolSize excludes the connection that holds the ownership lock.
+	// poolSize is the number of database connections, besides the one with the ownership lock.
 	poolSize = 7
-	// takeoverDelay is how long another fleet must be gone from the table: longer than replacing a
-	// relay takes.
+	// takeoverDelay is how long another fleet must be absent before this one takes over its table.
+	// It is longer than replacing a relay takes.
 	takeoverDelay = 30 * time.Second
 	// listenerHeartbeat is how often an idle listener tests its connection.
 	listenerHeartbeat = 30 * time.Second
@@ -49,8 +49,8 @@ type Options struct {
 	// Grace is how long sends may continue during a shutdown.
 	Grace    time.Duration
 	Observer pipeline.Observer
-	// Log gets the lines that belong to no notice; unset: they are dropped. observe.Logs writes the
-	// others.
+	// Log receives the messages that the relay logs directly, or nil drops them. Notices go to
+	// Observer instead, where observe.Logs can log them.
 	Log *slog.Logger
 }
 
@@ -96,7 +96,9 @@ type Relay struct {
 func Open(s settings.Settings, options Options) (*Relay, error) {
 	log := cmp.Or(options.Log, slog.New(slog.DiscardHandler))
 	r := &Relay{settings: s, log: log, auditor: audit.New(s.Lease(), log), tableChanged: make(chan struct{}, 1)}
-	r.observe = pipeline.Observers(observe.Steady(options.Observer, r.auditor.Observe), r.countInDoubt, r.checkSchemaAfterAudit, r.notePublished)
+	r.observe = pipeline.Observers(
+		observe.Steady(options.Observer, r.auditor.Observe), r.countInDoubt, r.checkSchemaAfterAudit, r.notePublished,
+	)
 	database := databaseConfig(s, options.Name)
 	database.HasOwnershipSession, database.Log = true, log
 	var err error
@@ -166,7 +168,8 @@ func (r *Relay) openRegistry() (err error) {
 		},
 		UsedEarlierVersion: func() { r.observe(pipeline.EarlierVersionUsed{}) },
 		FirstUsedEarlierVersion: func(subject string, version int) {
-			r.log.Info("events do not fit the latest version of their subject, and use an earlier one", "subject", subject, "version", version)
+			r.log.Info("events do not fit the latest version of their subject, and use an earlier one",
+				"subject", subject, "version", version)
 		},
 		ReloadFailed: func(err error) {
 			job.LogFailure(r.log, "reload credentials of the schema registry", err)

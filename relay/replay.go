@@ -77,7 +77,13 @@ func openRows(s settings.Settings, timeout time.Duration) (*sqlstore.Table, *pos
 // SelectionOf returns the row filter of a replay.
 func SelectionOf(fleet settings.Settings, r settings.Replay) sqlstore.Selection {
 	s := r.Selection
-	selection := sqlstore.Selection{Since: s.Since, Before: s.FailedBefore, ErrorPattern: s.ErrorPattern, Republish: r.Republish, Waiting: r.MarkFailed}
+	selection := sqlstore.Selection{
+		Since:        s.Since,
+		Before:       s.FailedBefore,
+		ErrorPattern: s.ErrorPattern,
+		Republish:    r.Republish,
+		Waiting:      r.MarkFailed,
+	}
 	if len(s.IDs) > 0 {
 		selection.IDs = s.IDs
 	}

@@ -24,15 +24,21 @@ type store interface {
 	Purge(ctx context.Context) (deleted int, more bool, err error)
 }
 
-// openStore chooses the way of claiming: by shard if the table has no status column.
+// openStore sets up the store, the table's ownership and the schema checker. The store claims by
+// shard if the table has no status column, and otherwise in rows.
 func (r *Relay) openStore() error {
 	mapping := r.settings.TableMapping()
 	config := storeConfig(r.settings, mapping)
 	config.UsesSpares = true
 	r.destination = destination.New(r.db, r.settings)
 	owner := ownership.Config{
-		Table: config.Table, Fleet: r.settings.FleetTag(), FleetName: r.settings.Fleet.String(), Lease: config.Lease, Absence: takeoverDelay,
-		Admit: r.destination.Admit, Log: r.log,
+		Table:     config.Table,
+		Fleet:     r.settings.FleetTag(),
+		FleetName: r.settings.Fleet.String(),
+		Lease:     config.Lease,
+		Absence:   takeoverDelay,
+		Admit:     r.destination.Admit,
+		Log:       r.log,
 	}
 	if mapping.ByShard() {
 		owner.ConfigHash, owner.Claims = shards.Config(config).ConfigHash(), shards.Config(config).ClaimedUntil

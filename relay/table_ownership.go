@@ -17,8 +17,8 @@ import (
 // on it (package ownership), and no other fleet has recorded another destination for it (package
 // destination).
 
-// otherFleet is the latest result of looking for another fleet at the table. Only keepTable uses
-// it.
+// otherFleet is the latest result of looking for a fleet that competes for the table. Only
+// keepTable uses it.
 type otherFleet struct {
 	// name is nil if there is no other fleet.
 	name     *string
@@ -75,7 +75,8 @@ func (r *Relay) recordDestination(ctx context.Context) {
 	}
 }
 
-// lastRecordTimeout does not shrink with the lease, because no further try follows.
+// lastRecordTimeout limits the last update of the destination record, at shutdown. It does not
+// shrink with a short lease, because no retry follows.
 const lastRecordTimeout = 5 * time.Second
 
 // recordLastEvents updates the record of the destination when the relay stops. A short run may have
@@ -140,9 +141,10 @@ func (r *Relay) learnCluster(ctx context.Context) error {
 	return err
 }
 
-// stopInDispute fetches fresh metadata after a mismatch of cluster ids, and stops claims unless the
-// answers agree. A slow server can reveal a second cluster after the health check has passed.
-func (r *Relay) stopInDispute(ctx context.Context) {
+// stopIfClustersDiffer fetches fresh metadata after a mismatch of cluster ids, and stops claims
+// unless the answers agree. A slow server can reveal a second cluster after the health check has
+// passed.
+func (r *Relay) stopIfClustersDiffer(ctx context.Context) {
 	if !r.BrokerAvailable() {
 		return // The circuit breaker's health check does the same.
 	}
@@ -165,7 +167,8 @@ func (r *Relay) approveMove(ctx context.Context, from, to string) error {
 	if err := r.producers[r.workers()].ConfirmCluster(ctx, to); err != nil {
 		return err
 	}
-	r.log.Warn("fleet moves to another Kafka cluster", "cluster", to, "previous", from, "bootstrapServers", r.settings.Kafka.BootstrapServers,
+	r.log.Warn("fleet moves to another Kafka cluster",
+		"cluster", to, "previous", from, "bootstrapServers", r.settings.Kafka.BootstrapServers,
 		"remedy", "none is needed if you meant that; otherwise stop the fleet, and check where kafka.bootstrapServers lead")
 	return nil
 }
@@ -180,7 +183,8 @@ func (r *Relay) admitCluster(ctx context.Context, id string) error {
 		r.recordDestination(ctx)
 	}
 	if !r.destination.Allows(id) {
-		return problem.WithCode(problem.BrokerFailed, fmt.Errorf("the record in relayfleet_destination has not allowed Kafka cluster %q", id))
+		return problem.WithCode(problem.BrokerFailed,
+			fmt.Errorf("the record in relayfleet_destination has not allowed Kafka cluster %q", id))
 	}
 	return nil
 }

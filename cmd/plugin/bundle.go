@@ -45,7 +45,8 @@ and topics, so read it before you share it.`,
 			if err := b.save(c.Context(), path, folder); err != nil {
 				return err
 			}
-			fmt.Fprintf(c.OutOrStdout(), "Wrote %s. It names your hosts, tables and topics: read it before you share it.\n", printable(path))
+			fmt.Fprintf(c.OutOrStdout(), "Wrote %s. It names your hosts, tables and topics: read it before you share it.\n",
+				printable(path))
 			if len(b.missing) > 0 {
 				fmt.Fprintf(c.OutOrStdout(), "Some parts could not be read; %s in the archive says why.\n", bundleMissingFile)
 			}
@@ -56,7 +57,7 @@ and topics, so read it before you share it.`,
 	return c
 }
 
-// save leaves no partial archive behind.
+// save collects the files and writes them to a new archive, which it removes after a failure.
 func (b *bundle) save(ctx context.Context, path, folder string) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) //nolint:gosec // The user names the file.
 	if errors.Is(err, fs.ErrExist) {
@@ -77,7 +78,8 @@ func writeBundleArchive(w io.Writer, folder string, files map[string][]byte) err
 	archive := tar.NewWriter(compressed)
 	now := time.Now().Truncate(time.Second)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if err := archive.WriteHeader(&tar.Header{Name: folder + "/" + name, Mode: 0o600, Size: int64(len(files[name])), ModTime: now}); err != nil {
+		header := &tar.Header{Name: folder + "/" + name, Mode: 0o600, Size: int64(len(files[name])), ModTime: now}
+		if err := archive.WriteHeader(header); err != nil {
 			return err
 		}
 		if _, err := archive.Write(files[name]); err != nil {

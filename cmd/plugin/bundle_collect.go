@@ -26,8 +26,8 @@ const (
 	componentLabel    = "app.kubernetes.io/component"
 )
 
-// bundle collects the files of a support archive. What it cannot read goes into a list, and stops
-// nothing else.
+// bundle collects the files of a support archive. If it cannot read something, it notes that in
+// missing.txt and continues.
 type bundle struct {
 	cluster *fleet.Cluster
 	relay   *v1alpha1.OutboxRelay
@@ -60,7 +60,7 @@ func (b *bundle) add(name string, content []byte) {
 	b.files[name] = content
 }
 
-// succeeded records an error as the reason why something is missing.
+// succeeded reports whether err is nil. Otherwise it adds the error to the list of missing parts.
 func (b *bundle) succeeded(what string, err error) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -87,14 +87,16 @@ func (b *bundle) addRedacted(file string, object any) {
 	}
 }
 
-// selecting finds the fleet's objects of a component.
+// selecting returns list options that select the fleet's objects with this component label.
 func (b *bundle) selecting(component string) metav1.ListOptions {
 	return metav1.ListOptions{LabelSelector: labels.Merge(resources.Selector(b.relay), labels.Set{componentLabel: component}).String()}
 }
 
 func (b *bundle) collectRelays(ctx context.Context) {
-	api, namespace, relays := b.cluster.Kubernetes, b.relay.Namespace, metav1.ListOptions{LabelSelector: fleet.PodSelector(b.relay).String()}
-	if deployment, err := api.AppsV1().Deployments(namespace).Get(ctx, resources.Name(b.relay), metav1.GetOptions{}); b.succeeded("the Deployment", err) {
+	api, namespace := b.cluster.Kubernetes, b.relay.Namespace
+	relays := metav1.ListOptions{LabelSelector: fleet.PodSelector(b.relay).String()}
+	deployment, err := api.AppsV1().Deployments(namespace).Get(ctx, resources.Name(b.relay), metav1.GetOptions{})
+	if b.succeeded("the Deployment", err) {
 		b.addObject("deployment", deployment)
 	}
 	if list, err := api.AppsV1().ReplicaSets(namespace).List(ctx, relays); b.succeeded("ReplicaSets", err) {
@@ -102,7 +104,7 @@ func (b *bundle) collectRelays(ctx context.Context) {
 			b.addObject("replicaset", &list.Items[i])
 		}
 	}
-	// The ConfigMaps of replays stay out, because they repeat the selected keys.
+	// The ConfigMaps of replays are left out, because they contain event keys.
 	if list, err := api.CoreV1().ConfigMaps(namespace).List(ctx, relays); b.succeeded("the settings", err) {
 		for i := range list.Items {
 			if resources.Owns(b.relay, &list.Items[i]) {
@@ -122,7 +124,8 @@ func (b *bundle) collectReplays(ctx context.Context) {
 			}
 		}
 	}
-	if list, err := b.cluster.Kubernetes.BatchV1().Jobs(b.relay.Namespace).List(ctx, b.selecting(resources.ComponentReplay)); b.succeeded("Jobs", err) {
+	list, err := b.cluster.Kubernetes.BatchV1().Jobs(b.relay.Namespace).List(ctx, b.selecting(resources.ComponentReplay))
+	if b.succeeded("Jobs", err) {
 		for i := range list.Items {
 			b.addObject("job", &list.Items[i])
 		}
@@ -130,8 +133,10 @@ func (b *bundle) collectReplays(ctx context.Context) {
 }
 
 func (b *bundle) collectPods(ctx context.Context) (pods []corev1.Pod) {
-	for _, component := range []string{resources.Selector(b.relay)[componentLabel], resources.ComponentReplay, resources.ProvisionContainer} {
-		if list, err := b.cluster.Kubernetes.CoreV1().Pods(b.relay.Namespace).List(ctx, b.selecting(component)); b.succeeded(component+" pods", err) {
+	components := []string{resources.Selector(b.relay)[componentLabel], resources.ComponentReplay, resources.ProvisionContainer}
+	for _, component := range components {
+		list, err := b.cluster.Kubernetes.CoreV1().Pods(b.relay.Namespace).List(ctx, b.selecting(component))
+		if b.succeeded(component+" pods", err) {
 			pods = append(pods, list.Items...)
 		}
 	}

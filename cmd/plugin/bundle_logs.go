@@ -22,7 +22,7 @@ const (
 
 	bundleLogLines = 5000
 	bundleLogBytes = 5 << 20
-	// bundleLogTimeout keeps a lost node from holding up the archive.
+	// bundleLogTimeout limits the read of one log, so that an unreachable node cannot block it.
 	bundleLogTimeout = 20 * time.Second
 )
 
@@ -47,7 +47,8 @@ func (b *bundle) findManagers(ctx context.Context) []corev1.Pod {
 	return list.Items
 }
 
-// collectLogs leaves out the logs of sidecars, which may contain anything.
+// collectLogs adds the current and previous logs of Relayfleet's own containers. It leaves out the
+// logs of sidecars, which may contain secrets.
 func (b *bundle) collectLogs(ctx context.Context, pods, managers []corev1.Pod) {
 	var reads errgroup.Group
 	reads.SetLimit(parallelLogReads)
@@ -70,19 +71,25 @@ func (b *bundle) collectLog(ctx context.Context, pod *corev1.Pod, container stri
 	if previous {
 		file = "logs/" + pod.Name + ".previous.log"
 	}
-	options := &corev1.PodLogOptions{Container: container, Previous: previous, TailLines: new(int64(bundleLogLines)), LimitBytes: new(int64(bundleLogBytes))}
+	options := &corev1.PodLogOptions{
+		Container:  container,
+		Previous:   previous,
+		TailLines:  new(int64(bundleLogLines)),
+		LimitBytes: new(int64(bundleLogBytes)),
+	}
 	result := b.cluster.Kubernetes.CoreV1().Pods(pod.Namespace).GetLogs(pod.Name, options).Do(ctx)
 	if !b.succeeded(file, result.Error()) {
 		return
 	}
-	log, _ := result.Raw() // Error has the API server's own message.
+	log, _ := result.Raw() // Checked above with Error, which has the API server's own message.
 	if container == managerContainer {
 		log = b.linesAboutFleet(log)
 	}
 	b.add(file, log)
 }
 
-// linesAboutFleet keeps other teams' fleets out of the archive.
+// linesAboutFleet returns the lines of the operator's log that concern this fleet, so that the
+// archive reveals nothing about other teams' fleets.
 func (b *bundle) linesAboutFleet(log []byte) (kept []byte) {
 	objects := slices.Collect(maps.Values(b.objects))
 	for line := range bytes.Lines(log) {
@@ -94,8 +101,11 @@ func (b *bundle) linesAboutFleet(log []byte) (kept []byte) {
 			// Fleet is a name in the poller's lines, and an object in those of a controller.
 			Fleet any `json:"outboxrelay"`
 		}
-		if json.Unmarshal(line, &about) == nil && about.Namespace == b.relay.Namespace &&
-			(about.Fleet == b.relay.Name || slices.Contains(objects, about.Controller+"/"+about.Name) || slices.Contains(objects, "pod/"+about.Pod)) {
+		if json.Unmarshal(line, &about) != nil || about.Namespace != b.relay.Namespace {
+			continue
+		}
+		namesCollectedObject := slices.Contains(objects, about.Controller+"/"+about.Name) || slices.Contains(objects, "pod/"+about.Pod)
+		if about.Fleet == b.relay.Name || namesCollectedObject {
 			kept = append(kept, line...)
 		}
 	}

@@ -13,20 +13,24 @@ import (
 
 const redacted = "REDACTED"
 
-// Admission webhooks may put secrets into any other field of a container or volume, such as args or
-// a probe's headers.
+// These are the only fields of containers and volumes that the archive keeps. Admission webhooks
+// may put secrets into any other, such as args or a probe's headers.
 var (
-	safeContainerFields = []string{"name", "image", "imagePullPolicy", "env", "ports", "resources", "restartPolicy", "securityContext", "volumeMounts"}
-	safeVolumeFields    = []string{"name", "configMap", "secret", "projected", "emptyDir"}
+	safeContainerFields = []string{
+		"name", "image", "imagePullPolicy", "env", "ports", "resources", "restartPolicy", "securityContext", "volumeMounts",
+	}
+	safeVolumeFields = []string{"name", "configMap", "secret", "projected", "emptyDir"}
 )
 
 var safeVariables = []string{"GOGC", "GOMAXPROCS", "GOMEMLIMIT", "GOTRACEBACK", "TZ"}
 
 func isOwnContainer(name string) bool {
-	return name == resources.ContainerName || name == resources.ReplayContainer || name == resources.ProvisionContainer || name == managerContainer
+	own := []string{resources.ContainerName, resources.ReplayContainer, resources.ProvisionContainer, managerContainer}
+	return slices.Contains(own, name)
 }
 
-// redact goes by field names, so it treats pods, pod templates and a fleet's spec.pod alike.
+// redact removes possible secrets from an unstructured object, in place. It matches field names at
+// any depth, so it treats pods, pod templates and a fleet's spec.pod alike.
 func redact(node any) {
 	for _, element := range objectsIn(node) {
 		redact(element)
@@ -64,8 +68,8 @@ func keepFields(list any, names []string) {
 	}
 }
 
-// redactAnnotations keeps only known values. kubectl and other tools copy whole objects into
-// annotations.
+// redactAnnotations hides the values of all annotations except Relayfleet's and the Deployment
+// controller's. kubectl and other tools copy whole objects into annotations.
 func redactAnnotations(node any) {
 	annotations, _ := node.(map[string]any)
 	for name := range annotations {
@@ -75,8 +79,8 @@ func redactAnnotations(node any) {
 	}
 }
 
-// redactEnvironment keeps the variables that spec.pod.env allows. A webhook may add others, also to
-// the relay's container.
+// redactEnvironment hides the values of all variables except those that spec.pod.env allows. A
+// webhook may add others, also to the relay's container.
 func redactEnvironment(list any) {
 	for _, variable := range objectsIn(list) {
 		if name, _ := variable["name"].(string); variable["value"] != nil && !slices.Contains(safeVariables, name) {
@@ -99,8 +103,8 @@ func redactReplay(replay *v1alpha1.OutboxReplay) {
 	replay.Spec.Reason = redacted
 }
 
-// redactPodStatus removes termination messages. That of a replay lists rows, and that of a sidecar
-// may be its log.
+// redactPodStatus hides the termination messages of all containers but the relay. A replay's
+// message lists row ids, and a sidecar's may contain its log.
 func redactPodStatus(pod *corev1.PodStatus) {
 	for _, status := range slices.Concat(pod.ContainerStatuses, pod.InitContainerStatuses, pod.EphemeralContainerStatuses) {
 		for _, state := range []corev1.ContainerState{status.State, status.LastTerminationState} {

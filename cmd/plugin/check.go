@@ -79,16 +79,17 @@ Use - as FILE to read standard input.`,
 type checkResult struct {
 	name                   string
 	problems, notes, needs []string
-	// missing and unchecked are what the file cannot settle. They do not make it invalid.
+	// missing lists the Secrets, ConfigMaps and keys that do not exist yet, and unchecked the needs
+	// that could not be verified. Neither makes the file invalid.
 	missing, unchecked []string
 	// existing is the fleet that the manifest would replace, or nil.
 	existing *unstructured.Unstructured
-	// serverAnswered: the API server has accepted or refused the object itself, and not merely the
-	// request.
+	// serverAnswered is set if the API server has validated the object, whatever the result.
 	serverAnswered bool
 }
 
-// checkFleet returns an error only if the cluster cannot be used at all.
+// checkFleet validates one manifest, and lists its problems and needs in the result. It returns an
+// error only if the cluster cannot be used at all.
 func checkFleet(ctx context.Context, cluster *fleet.Cluster, manifest *unstructured.Unstructured) (*checkResult, error) {
 	if manifest.GetNamespace() == "" {
 		manifest.SetNamespace(cluster.Namespace)
@@ -97,7 +98,8 @@ func checkFleet(ctx context.Context, cluster *fleet.Cluster, manifest *unstructu
 	if cluster.NamespaceIsExplicit && manifest.GetNamespace() != cluster.Namespace {
 		r.problems = append(r.problems, "metadata.namespace differs from --namespace "+cluster.Namespace)
 	}
-	if version := v1beta1.SchemeGroupVersion.String(); manifest.GetAPIVersion() != version && manifest.GetAPIVersion() != v1alpha1.GroupVersion.String() {
+	version := v1beta1.SchemeGroupVersion.String()
+	if manifest.GetAPIVersion() != version && manifest.GetAPIVersion() != v1alpha1.GroupVersion.String() {
 		r.problems = append(r.problems, fmt.Sprintf("apiVersion must be %s, not %q", version, manifest.GetAPIVersion()))
 		manifest.SetAPIVersion(version)
 	}
@@ -139,18 +141,20 @@ func (r *checkResult) checkAsRelay(manifest *unstructured.Unstructured) (relay *
 	return relay, parsed, err == nil
 }
 
-// noteChangedDefaults warns of a file that leaves out a value which the existing fleet has only by
-// an earlier default. kubectl apply keeps such a value, so the file looks right until the fleet is
-// made from it again.
+// noteChangedDefaults warns if the file omits a field whose default differs from the existing
+// fleet's value. kubectl apply keeps the old value, so the difference would show only when the
+// fleet is recreated from the file.
 func (r *checkResult) noteChangedDefaults(manifest *unstructured.Unstructured, spec *v1alpha1.OutboxRelaySpec) {
 	if r.existing == nil {
 		return
 	}
-	for path, fromFile := range map[string]string{"mapping.preset": string(spec.Mapping.Preset), "kafka.compression": spec.Kafka.Compression} {
+	defaulted := map[string]string{"mapping.preset": string(spec.Mapping.Preset), "kafka.compression": spec.Kafka.Compression}
+	for path, fromFile := range defaulted {
 		fields := strings.Split("spec."+path, ".")
 		_, isWritten, _ := unstructured.NestedString(manifest.Object, fields...)
 		if current, _, _ := unstructured.NestedString(r.existing.Object, fields...); !isWritten && fromFile != "" && current != fromFile {
-			r.notes = append(r.notes, fmt.Sprintf("the fleet has %s %s, and a new fleet from this file gets %s: write the value into the file", path, current, fromFile))
+			r.notes = append(r.notes, fmt.Sprintf("the fleet has %s %s, and a new fleet from this file gets %s: "+
+				"write the value into the file", path, current, fromFile))
 		}
 	}
 	slices.Sort(r.notes)

@@ -22,11 +22,12 @@ type manifestFile struct {
 	problems []error
 }
 
-// errYAMLValue replaces the decoder's errors without a line: they quote a value, which may be that
-// of a Secret.
+// errYAMLValue replaces YAML errors that have no line number. They quote the offending value, which
+// may belong to a Secret.
 var errYAMLValue = errors.New("the text is not valid YAML: put values that begin with *, !, { or [ in quotes")
 
-// readManifests uses kubectl's decoder, so both read a file in the same way.
+// readManifests reads the OutboxRelays of a file, or of stdin if path is "-". It uses kubectl's
+// decoder, so that both read a file in the same way.
 func readManifests(path string, stdin io.Reader) (file manifestFile, err error) {
 	var data []byte
 	if path == "-" {

@@ -47,7 +47,7 @@ func (r *checkResult) checkNeeds(ctx context.Context, cluster *fleet.Cluster, re
 	r.unchecked = append(slices.Compact(r.unchecked), "the logins, the table and the topic: only relays reach the database and the brokers")
 }
 
-// keysOf drops the values at once.
+// keysOf returns the key names of a Secret or ConfigMap, never the values.
 func keysOf(ctx context.Context, cluster *fleet.Cluster, namespace string, need mountedKey) ([]string, error) {
 	api := cluster.Kubernetes.CoreV1()
 	if need.kind == kindSecret {
@@ -92,7 +92,8 @@ func tablesAndTopics(provision v1alpha1.Provision, s settings.Settings) []string
 	return needs
 }
 
-// mountedKeys reads the pods that the operator would create, so the two cannot differ.
+// mountedKeys lists the Secret and ConfigMap keys that the fleet's pods need. It takes them from
+// the pod templates that the operator would create, so that the list is never out of date.
 func mountedKeys(relay *v1alpha1.OutboxRelay) (needs []mountedKey) {
 	pod := resources.Deployment(relay, resources.Fleet{}).Spec.Template.Spec
 	add := func(kind, name, volume string, items []applycorev1.KeyToPathApplyConfiguration) {

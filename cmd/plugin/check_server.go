@@ -22,8 +22,9 @@ import (
 // dryRun sends a manifest with a mode of field validation, and stores nothing.
 type dryRun func(fieldValidation string) error
 
-// askServer validates the manifest as a change of the existing fleet, or else as a new fleet. If
-// its namespace does not allow that, another namespace can still tell whether the CRD accepts it.
+// askServer validates the manifest with a server-side dry run: an update if the fleet exists, and
+// otherwise a create. If the manifest's namespace is missing or forbidden, it tries another, which
+// still shows whether the CRD accepts the fleet.
 func (r *checkResult) askServer(ctx context.Context, cluster *fleet.Cluster, manifest *unstructured.Unstructured) error {
 	own := manifest.GetNamespace()
 	if problems := validation.IsDNS1123Label(own); len(problems) > 0 {
@@ -31,7 +32,8 @@ func (r *checkResult) askServer(ctx context.Context, cluster *fleet.Cluster, man
 		return nil
 	}
 	existing := manifest.DeepCopy()
-	if mayWriteFleets(ctx, cluster, "update", own, manifest.GetName()) && cluster.Client.Get(ctx, client.ObjectKeyFromObject(manifest), existing) == nil {
+	mayUpdate := mayWriteFleets(ctx, cluster, "update", own, manifest.GetName())
+	if mayUpdate && cluster.Client.Get(ctx, client.ObjectKeyFromObject(manifest), existing) == nil {
 		r.existing = existing
 		r.notes = append(r.notes, "the fleet exists, so the file was validated as its replacement")
 		return r.record(dryRunUpdate(ctx, cluster, manifest))
@@ -55,8 +57,9 @@ func (r *checkResult) askServer(ctx context.Context, cluster *fleet.Cluster, man
 	return nil
 }
 
-// mayWriteFleets tells a missing right from a policy's refusal: both are Forbidden. Without an
-// answer it is true, and the request itself reports the cause.
+// mayWriteFleets asks whether the user is authorized for the verb on OutboxRelays. A dry run cannot
+// tell, because an admission policy also answers Forbidden. If the review fails, it returns true,
+// and the dry run then reports the cause.
 func mayWriteFleets(ctx context.Context, cluster *fleet.Cluster, verb, namespace, name string) bool {
 	review, err := cluster.Kubernetes.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, &authorizationv1.SelfSubjectAccessReview{
 		Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &authorizationv1.ResourceAttributes{
@@ -70,13 +73,13 @@ func dryRunCreate(ctx context.Context, cluster *fleet.Cluster, manifest *unstruc
 	return func(fieldValidation string) error {
 		object := manifest.DeepCopy()
 		object.SetNamespace(namespace)
-		// The API server looks for the name only after it has validated the object.
+		// AlreadyExists means valid: the API server detects a name conflict only after validation.
 		return client.IgnoreAlreadyExists(cluster.Client.Create(ctx, object, client.DryRunAll, client.FieldValidation(fieldValidation)))
 	}
 }
 
-// dryRunUpdate replaces the object. Server-side apply would keep fields that the file has dropped,
-// and judge the mixture.
+// dryRunUpdate returns a dry run that replaces the whole object. Server-side apply would keep the
+// fields that the file has dropped, and validate the merged object instead.
 func dryRunUpdate(ctx context.Context, cluster *fleet.Cluster, manifest *unstructured.Unstructured) dryRun {
 	return func(fieldValidation string) error {
 		return retry.RetryOnConflict(retry.DefaultRetry, func() error {
@@ -90,8 +93,8 @@ func dryRunUpdate(ctx context.Context, cluster *fleet.Cluster, manifest *unstruc
 	}
 }
 
-// record adds the API server's objections to the problems. It returns errors that say nothing about
-// the object.
+// record sends the dry run, and adds the API server's validation errors to r.problems. It returns
+// any other error, such as a failed connection.
 func (r *checkResult) record(send dryRun) error {
 	err := send(metav1.FieldValidationStrict)
 	if apierrors.IsBadRequest(err) {
@@ -104,7 +107,8 @@ func (r *checkResult) record(send dryRun) error {
 			r.problems = append(r.problems, "API server: "+fields)
 		}
 	}
-	if err != nil && !apierrors.IsInvalid(err) && !apierrors.IsBadRequest(err) && !apierrors.IsForbidden(err) {
+	isObjectRefused := apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsForbidden(err)
+	if err != nil && !isObjectRefused {
 		return err
 	}
 	r.serverAnswered = true
@@ -136,5 +140,8 @@ func objectionsOf(err error) (objections []string) {
 
 func isNamespaceMissing(err error) bool {
 	status, ok := errors.AsType[*apierrors.StatusError](err)
-	return ok && apierrors.IsNotFound(err) && status.ErrStatus.Details != nil && status.ErrStatus.Details.Kind == "namespaces"
+	if !ok || !apierrors.IsNotFound(err) {
+		return false
+	}
+	return status.ErrStatus.Details != nil && status.ErrStatus.Details.Kind == "namespaces"
 }

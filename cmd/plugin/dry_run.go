@@ -16,8 +16,8 @@ func (d *dryRunFlag) addTo(c *cobra.Command, usage string) {
 	completeWith(c, "dry-run", "client", "server", "none")
 }
 
-// Set refuses whatever could turn a dry run off by accident: an empty or unknown value, and a
-// second --dry-run that contradicts the first.
+// Set parses the flag's value. It refuses whatever could turn a dry run off by accident: an empty
+// or unknown value, and a second --dry-run that contradicts the first.
 func (d *dryRunFlag) Set(value string) error {
 	var isOn bool
 	switch value {
@@ -34,7 +34,7 @@ func (d *dryRunFlag) Set(value string) error {
 	return nil
 }
 
-// String is empty without a dry run, so that the help shows no default.
+// String returns the flag's value. It is empty without a dry run, so that help shows no default.
 func (d *dryRunFlag) String() string {
 	if d.isOn {
 		return "server"
@@ -42,7 +42,7 @@ func (d *dryRunFlag) String() string {
 	return ""
 }
 
-// Type is the word for the value in the help.
+// Type returns the type name that the help shows.
 func (*dryRunFlag) Type() string { return "string" }
 
 // refuseDryRunAsValue finds a --dry-run that another flag has taken for its value, as happens in

@@ -70,7 +70,8 @@ A running relay reads the table for you, so you need permission to create pods/e
 	}
 	c.Flags().StringSliceVar(&filter.Topics, "for-topic", nil, "select the events of these topics (default: all)")
 	c.Flags().StringSliceVar(&filter.Keys, "key", nil, "select the events with these keys (default: all)")
-	c.Flags().StringVar(&filter.ErrorPattern, "error", "", "select events whose error matches this LIKE pattern; % is any text, _ is one character")
+	c.Flags().StringVar(&filter.ErrorPattern, "error", "",
+		"select events whose error matches this LIKE pattern; % is any text, _ is one character")
 	c.Flags().IntVar(&filter.Limit, "limit", 50, "the maximum number of events")
 	output.addFlags(c)
 	return c
@@ -110,7 +111,7 @@ func writeFailedEvents(c *cobra.Command, output outputFlags, events []fleet.Fail
 	case output.isDocument():
 		return writeDocument(out, output.format, events)
 	case len(events) == 0:
-		if output.noHeaders || output.format == "name" { // A script takes each line for an event.
+		if output.noHeaders || output.format == "name" { // A script would read this line as an event.
 			out = c.ErrOrStderr()
 		}
 		return writeScreenLines(out, []string{"No FAILED event found."})
@@ -125,7 +126,8 @@ func writeFailedEvents(c *cobra.Command, output outputFlags, events []fleet.Fail
 	}
 }
 
-// writeFailedTable keeps the error in the last column, because it is long and has spaces.
+// writeFailedTable prints one row per event. The error comes last, because it is long and has
+// spaces.
 func writeFailedTable(w io.Writer, output outputFlags, events []fleet.FailedEvent) error {
 	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
 	writeRow := func(cells, wideCells []string, lastCell string) {

@@ -21,7 +21,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// parallelLogReads limits the requests for logs that are not followed.
+// parallelLogReads is how many pod logs are read at once, except with --follow.
 const parallelLogReads = 8
 
 type logFlags struct {
@@ -50,7 +50,13 @@ func newLogs(connect connector) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			logs := &relayLogs{cluster: cluster, selector: fleet.PodSelector(relay).String(), options: options, out: c.OutOrStdout(), notes: c.ErrOrStderr()}
+			logs := &relayLogs{
+				cluster:  cluster,
+				selector: fleet.PodSelector(relay).String(),
+				options:  options,
+				out:      c.OutOrStdout(),
+				notes:    c.ErrOrStderr(),
+			}
 			if f.follow {
 				return logs.follow(c.Context())
 			}
@@ -109,7 +115,8 @@ func (l *relayLogs) pods(ctx context.Context) ([]corev1.Pod, error) {
 	return list.Items, nil
 }
 
-// printMerged prints what it can read, and then returns the errors of the other relays.
+// printMerged prints the relays' logs, merged by time. If some cannot be read, it prints the rest
+// and then returns the errors.
 func (l *relayLogs) printMerged(ctx context.Context) error {
 	pods, err := l.pods(ctx)
 	if err != nil {
@@ -120,7 +127,8 @@ func (l *relayLogs) printMerged(ctx context.Context) error {
 	case len(pods) == 0 && l.options.Previous:
 		return errors.New("no relay of this fleet has restarted, so there is no previous log")
 	case len(pods) == 0:
-		return errors.New("this fleet is suspended or its relays have not started, so there is no log: `kubectl relayfleet status` says why")
+		return errors.New("this fleet is suspended or its relays have not started, so there is no log: " +
+			"`kubectl relayfleet status` says why")
 	}
 	lines, problems := make([][]logLine, len(pods)), make([]error, len(pods))
 	var reads errgroup.Group
@@ -148,11 +156,15 @@ func (l *relayLogs) printMerged(ctx context.Context) error {
 }
 
 func containerHasLog(status corev1.ContainerStatus, previous bool) bool {
-	return status.LastTerminationState.Terminated != nil || !previous && (status.State.Running != nil || status.State.Terminated != nil)
+	hasRestarted := status.LastTerminationState.Terminated != nil
+	if previous {
+		return hasRestarted
+	}
+	return hasRestarted || status.State.Running != nil || status.State.Terminated != nil
 }
 
-// read hands over each line of one log. A line without the kubelet's timestamp gets that of the
-// line before.
+// read calls handle for each line of a pod's log. A line without the kubelet's timestamp gets that
+// of the line before.
 func (l *relayLogs) read(ctx context.Context, pod string, options corev1.PodLogOptions, handle func(logLine)) error {
 	stream, err := l.cluster.Kubernetes.CoreV1().Pods(l.cluster.Namespace).GetLogs(pod, &options).Stream(ctx)
 	if err != nil {

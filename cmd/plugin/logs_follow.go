@@ -16,11 +16,11 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-// reopenLogAfter covers a stream that a proxy has cut. A restart of the relay is seen at once, by
-// the watch.
+// reopenLogAfter is the wait before an ended log stream is reopened, as when a proxy has cut it.
+// After a restart of the relay, the pod watch reopens it at once.
 const reopenLogAfter = 15 * time.Second
 
-// logFollower has one reader for each pod.
+// logFollower streams logs for --follow, with one goroutine for each pod.
 type logFollower struct {
 	*relayLogs
 
@@ -34,7 +34,7 @@ type logFollower struct {
 	lastNote string
 }
 
-// follow runs until the user interrupts it.
+// follow streams the logs of current and future relays until the user interrupts it.
 func (l *relayLogs) follow(ctx context.Context) error {
 	pods, err := l.pods(ctx)
 	if err != nil {
@@ -55,7 +55,7 @@ func (l *relayLogs) follow(ctx context.Context) error {
 		case err == nil || ctx.Err() != nil:
 		case isFirst:
 			fail(err)
-		default: // An API server that has just started even refuses what it allows.
+		default: // Retry even Forbidden, which an API server can return just after its start.
 			f.noteRetry(err)
 		}
 		select { // The API server ends each watch after a while.
@@ -69,11 +69,12 @@ func (l *relayLogs) follow(ctx context.Context) error {
 	return nil
 }
 
-// watchPods starts with the pods that exist, so no pod is missed between two watches. Version 0
-// takes them from the API server's cache as it is. With an old etcd, a wait for the newest version
-// fails until some pod changes.
+// watchPods starts and stops log readers as pods come and go. The watch begins with the existing
+// pods, so none is missed between two watches. Resource version 0 takes them from the API server's
+// cache, because with an old etcd, a wait for the newest version fails until some pod changes.
 func (f *logFollower) watchPods(ctx context.Context) error {
-	watcher, err := f.cluster.Kubernetes.CoreV1().Pods(f.cluster.Namespace).Watch(ctx, metav1.ListOptions{LabelSelector: f.selector, ResourceVersion: "0"})
+	fromCache := metav1.ListOptions{LabelSelector: f.selector, ResourceVersion: "0"}
+	watcher, err := f.cluster.Kubernetes.CoreV1().Pods(f.cluster.Namespace).Watch(ctx, fromCache)
 	if err != nil {
 		return f.cluster.Explain(err)
 	}
@@ -121,10 +122,11 @@ func (f *logFollower) followPod(ctx context.Context, pod string, options corev1.
 				f.write(line)
 			}
 		})
+		isDenied := apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err)
 		switch {
 		case ctx.Err() != nil || apierrors.IsNotFound(err):
 			return
-		case isFirst && (apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err)):
+		case isFirst && isDenied:
 			f.fail(err)
 		case err != nil:
 			f.noteRetry(err)

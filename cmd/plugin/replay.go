@@ -18,7 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// replayRun is one use of the command.
+// replayRun holds the flags and state of one replay, discard or mark command.
 type replayRun struct {
 	fleet.Repair
 
@@ -32,11 +32,11 @@ type replayRun struct {
 	out, notes io.Writer
 	cluster    *fleet.Cluster
 	flags      []string
-	// key is that of the OutboxReplay.
+	// key identifies the OutboxReplay that the command has created.
 	key client.ObjectKey
 }
 
-// repairWords tell the kinds of repair apart in the output.
+// repairWords are the words of the output that differ between replay, discard and mark.
 type repairWords struct{ verb, done, question, running, result string }
 
 func newReplay(connect connector) *cobra.Command {
@@ -61,7 +61,13 @@ relayfleet_replay.`,
 func newDiscard(connect connector) *cobra.Command {
 	r := &replayRun{
 		Repair: fleet.Repair{Discard: true},
-		words:  repairWords{"discard", "discarded", "Discard these events, so that they are never published?", "Discarding", "Discarded, and kept in relayfleet_replay"},
+		words: repairWords{
+			verb:     "discard",
+			done:     "discarded",
+			question: "Discard these events, so that they are never published?",
+			running:  "Discarding",
+			result:   "Discarded, and kept in relayfleet_replay",
+		},
 	}
 	return r.command(connect, &cobra.Command{
 		Use:   "discard NAME --reason TEXT",
@@ -93,14 +99,15 @@ It first counts the selected events in a dry run, and then asks you to confirm. 
 --execute to skip the question. With --dry-run, it only counts.`,
 		Example: `  kubectl relayfleet failed mark orders -n shop --for-topic ordres --reason 'mistyped topic'`,
 	})
-	c.Flag("for-topic").Usage, c.Flag("until").Usage = "select the events of these topics (required)", "select events that were created before this time (default: now)"
+	c.Flag("for-topic").Usage = "select the events of these topics (required)"
+	c.Flag("until").Usage = "select events that were created before this time (default: now)"
 	c.Flag("failed-before").Hidden = true
 	_ = c.MarkFlagRequired("for-topic") // Fails only for an unknown flag.
 	return c
 }
 
-// selects returns the state of the selected events, and what has happened to them at the selected
-// time.
+// selects returns two phrases that describe the selected events in messages, such as "FAILED" and
+// "became FAILED".
 func (r *replayRun) selects() (state, happened string) {
 	switch {
 	case r.MarkFailed:
@@ -126,14 +133,16 @@ func (r *replayRun) command(connect connector, c *cobra.Command) *cobra.Command 
 		return r.run(c.Context(), relay)
 	}
 	c.Flags().StringVar(&r.Reason, "reason", "", "the reason to record in the audit table (required, except with --dry-run)")
-	c.Flags().StringVar(&r.before, "failed-before", "", "select events that failed before this time, such as 2026-12-01T10:00:00Z (default: now)")
+	c.Flags().StringVar(&r.before, "failed-before", "",
+		"select events that failed before this time, such as 2026-12-01T10:00:00Z (default: now)")
 	c.Flags().StringVar(&r.before, "until", "", "an alias for --failed-before")
 	c.MarkFlagsMutuallyExclusive("failed-before", "until")
 	c.Flags().StringVar(&r.since, "since", "", "select events from this time on, such as 2026-12-01T09:00:00Z (default: any time)")
 	c.Flags().StringSliceVar(&r.Selection.Topics, "for-topic", nil, "select the events of these topics (default: all)")
 	c.Flags().StringSliceVar(&r.Selection.IDs, "id", nil, "select the rows with these primary keys (default: all)")
 	c.Flags().StringSliceVar(&r.Selection.Keys, "key", nil, "select the events with these keys (default: all)")
-	c.Flags().StringVar(&r.Selection.ErrorPattern, "error", "", "select events whose error matches this LIKE pattern; % is any text, _ is one character")
+	c.Flags().StringVar(&r.Selection.ErrorPattern, "error", "",
+		"select events whose error matches this LIKE pattern; % is any text, _ is one character")
 	c.Flags().Int64Var(&r.Selection.Limit, "limit", fleet.DefaultReplayLimit, "the maximum number of events, oldest first")
 	c.Flags().BoolVar(&r.execute, "execute", false, r.words.verb+" after the dry run without asking")
 	r.dryRun.addTo(c, "only count the events, and "+r.words.verb+" none")
@@ -144,8 +153,13 @@ func (r *replayRun) command(connect connector, c *cobra.Command) *cobra.Command 
 func (r *replayRun) readFlags(c *cobra.Command) error {
 	// An unset shell variable must not widen the selection to all events.
 	for flag, isEmpty := range map[string]bool{
-		"id": len(r.Selection.IDs) == 0, "key": len(r.Selection.Keys) == 0, "error": r.Selection.ErrorPattern == "", "failed-before": r.before == "",
-		"for-topic": len(r.Selection.Topics) == 0, "since": r.since == "", "until": r.before == "",
+		"id":            len(r.Selection.IDs) == 0,
+		"key":           len(r.Selection.Keys) == 0,
+		"error":         r.Selection.ErrorPattern == "",
+		"failed-before": r.before == "",
+		"for-topic":     len(r.Selection.Topics) == 0,
+		"since":         r.since == "",
+		"until":         r.before == "",
 	} {
 		if isEmpty && c.Flags().Changed(flag) {
 			return fmt.Errorf("--%s is empty: give it a value, or leave it out", flag)
@@ -172,12 +186,15 @@ func (r *replayRun) readFlags(c *cobra.Command) error {
 	if c.Flags().Changed("until") {
 		end = "until"
 	}
-	// The resource has whole seconds. Rounding towards the middle of the range would miss events.
-	return errors.Join(parseTime("since", r.since, 0, &r.Selection.Since), parseTime(end, r.before, time.Second-1, &r.Selection.FailedBefore))
+	// The resource stores whole seconds. Round the start down and the end up to miss no event.
+	return errors.Join(
+		parseTime("since", r.since, 0, &r.Selection.Since),
+		parseTime(end, r.before, time.Second-1, &r.Selection.FailedBefore),
+	)
 }
 
-// parseTime adds margin, and then rounds down to seconds. It leaves the target alone if the flag is
-// empty.
+// parseTime parses a flag's RFC 3339 value, adds margin, and stores the result in whole seconds. An
+// empty value leaves target unchanged.
 func parseTime(flag, value string, margin time.Duration, target *metav1.Time) error {
 	if value == "" {
 		return nil
@@ -216,7 +233,8 @@ func (r *replayRun) run(ctx context.Context, relay client.ObjectKey) error {
 	}
 }
 
-// noteRepublishLimit ignores an error, because StartDryRun has just read the fleet.
+// noteRepublishLimit tells the user if retention limits what --republish can find. It ignores a
+// failed read of the fleet, which StartDryRun has just read successfully.
 func (r *replayRun) noteRepublishLimit(ctx context.Context, key client.ObjectKey) {
 	if !r.Republish {
 		return
@@ -257,7 +275,7 @@ func (r *replayRun) approves(ctx context.Context, counted fleet.ReplaySummary) b
 func (r *replayRun) confirms(ctx context.Context) bool {
 	fmt.Fprint(r.notes, r.words.question+" [y/N] ")
 	answers := make(chan string, 1)
-	go func() { // Ctrl-C does not end a read.
+	go func() { // Read in the background, because Ctrl-C does not interrupt a read.
 		answer, _ := bufio.NewReader(r.in).ReadString('\n')
 		answers <- strings.ToLower(strings.TrimSpace(answer))
 	}()
@@ -298,7 +316,8 @@ func (r *replayRun) replay(ctx context.Context) error {
 		fmt.Fprintf(r.out, "%s: %s. Skipped, because they had changed: %s.\n",
 			r.words.result, countFigure(result.Replayed, nil), countFigure(result.Skipped, nil))
 		if result.FailedAgain != nil {
-			fmt.Fprintf(r.out, "Failed again: %s. Not published yet: %s.\n", countFigure(result.FailedAgain, nil), countFigure(result.Pending, nil))
+			fmt.Fprintf(r.out, "Failed again: %s. Not published yet: %s.\n",
+				countFigure(result.FailedAgain, nil), countFigure(result.Pending, nil))
 		}
 		return nil
 	case result.Stalled || errors.Is(err, errReplayDeleted):

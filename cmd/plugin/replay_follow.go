@@ -13,8 +13,8 @@ import (
 
 var errReplayDeleted = errors.New("the OutboxReplay was deleted")
 
-// follow reports progress until the dry run or the replay is done. It returns the last state, with
-// an error too.
+// follow prints progress until the dry run or the replay is done. It returns the last known state
+// even if it fails.
 func (r *replayRun) follow(ctx context.Context) (last fleet.ReplaySummary, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -43,7 +43,8 @@ func (r *replayRun) follow(ctx context.Context) (last fleet.ReplaySummary, err e
 		case last.Done:
 			return last, nil
 		case last.Stalled:
-			return last, errors.New(strings.TrimSpace(fmt.Sprintf("OutboxReplay %s is Stalled (%s): %s\n%s", r.key, last.Reason, printable(last.Message), last.Next)))
+			message := fmt.Sprintf("OutboxReplay %s is Stalled (%s): %s\n%s", r.key, last.Reason, printable(last.Message), last.Next)
+			return last, errors.New(strings.TrimSpace(message))
 		case progress != before:
 			fmt.Fprintln(r.notes, "  "+progress)
 		}

@@ -55,7 +55,8 @@ Where a command takes NAME, you can write orders, shop/orders or outboxrelay/ord
 	return root
 }
 
-// warnOfUndo does not fail: an emergency stop must not depend on the right to read the fleet.
+// warnOfUndo prints a warning if a GitOps tool may revert a change to the fields. It ignores
+// errors, because an emergency stop must not depend on permission to read the fleet.
 func warnOfUndo(c *cobra.Command, cluster *fleet.Cluster, key client.ObjectKey, fields ...string) {
 	relay := &v1alpha1.OutboxRelay{}
 	if cluster.Client.Get(c.Context(), key, relay) == nil {
@@ -68,8 +69,8 @@ func warnOfUndo(c *cobra.Command, cluster *fleet.Cluster, key client.ObjectKey, 
 	}
 }
 
-// connectionFlags repeats the flags without which a command that the plugin shows would act
-// elsewhere, or as another user.
+// connectionFlags returns the user's --kubeconfig, --as and --as-group flags, and those named in
+// more. Suggested commands repeat them, so that they act on the same cluster as the same user.
 func connectionFlags(c *cobra.Command, more ...string) (words []string) {
 	for _, name := range append(more, "kubeconfig", "as") {
 		if value, _ := c.Flags().GetString(name); value != "" {

@@ -43,7 +43,7 @@ func newScale(connect connector) *cobra.Command {
 	return c
 }
 
-// scaleRequest has nil for each flag that the user has left out.
+// scaleRequest holds the flags of the scale command. An omitted flag is nil.
 type scaleRequest struct{ replicas, minimum, maximum *int32 }
 
 func (r scaleRequest) validate() error {
@@ -77,9 +77,11 @@ func (r scaleRequest) apply(c *cobra.Command, cluster *fleet.Cluster, key client
 	case cluster.DryRunsPatches:
 		fmt.Fprintf(out, "%s would be in mode Auto, with %d to %d %s (dry run).\n", key, bounds.MinReplicas, bounds.MaxReplicas, noun)
 	case r.replicas != nil:
-		fmt.Fprintf(out, "%s is in mode Manual: its size is %d and does not follow the backlog. --min or --max returns to mode Auto.\n", key, *r.replicas)
+		fmt.Fprintf(out, "%s is in mode Manual: its size is %d and does not follow the backlog. --min or --max returns to mode Auto.\n",
+			key, *r.replicas)
 	default:
-		fmt.Fprintf(out, "%s is in mode Auto: its size follows the backlog, from %d to %d %s.\n", key, bounds.MinReplicas, bounds.MaxReplicas, noun)
+		fmt.Fprintf(out, "%s is in mode Auto: its size follows the backlog, from %d to %d %s.\n",
+			key, bounds.MinReplicas, bounds.MaxReplicas, noun)
 	}
 	if size.Suspend {
 		fmt.Fprintln(out, "The fleet is suspended, so no relay runs until you resume it.")
@@ -87,7 +89,7 @@ func (r scaleRequest) apply(c *cobra.Command, cluster *fleet.Cluster, key client
 	return nil
 }
 
-// givenInt32 is nil for a flag that the user has left out.
+// givenInt32 returns a flag's value, or nil if the user has left it out.
 func givenInt32(c *cobra.Command, flag string) *int32 {
 	if value, err := c.Flags().GetInt32(flag); err == nil && c.Flags().Changed(flag) {
 		return &value

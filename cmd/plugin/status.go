@@ -16,17 +16,17 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-// statusView is what the user has asked to see, and where.
+// statusView holds the flags and output streams of the status command.
 type statusView struct {
 	outputFlags
 	selection
 
 	out, notes io.Writer
-	// name is empty for all fleets.
+	// name is the fleet to show, or empty to list all.
 	name     string
 	scope    fleet.Scope
 	coloured bool
-	// flags are added to the commands of the advice.
+	// flags, such as --context, are added to the commands that the output suggests.
 	flags []string
 }
 
@@ -70,7 +70,7 @@ count. OLDEST, in -o wide and in "kubectl get", includes them.`,
 	return c
 }
 
-// connect also sets the name, if there is one.
+// connect connects to the cluster, and sets v.name if args name a fleet.
 func (v *statusView) connect(connect connector, args []string) (*fleet.Cluster, error) {
 	if len(args) == 0 {
 		return v.narrow(connect)()
@@ -95,10 +95,12 @@ func (v *statusView) run(ctx context.Context, cluster *fleet.Cluster, watch bool
 			return err
 		}
 	}
-	// Unlike kubectl, the plugin lists all namespaces without being asked. In a pipe, such a name
-	// could reach another fleet than the one listed.
-	if isAsked := cluster.NamespaceIsExplicit || v.allNamespaces || v.name != ""; v.format == "name" && !isAsked {
-		v.scope.Notes = append(v.scope.Notes, "These names are from all namespaces. Add --namespace before you pass them to another command.")
+	// Unlike kubectl, the plugin lists all namespaces by default. -o name omits the namespace, so a
+	// command that reads these names could act on the wrong fleet.
+	hasChosenScope := cluster.NamespaceIsExplicit || v.allNamespaces || v.name != ""
+	if v.format == "name" && !hasChosenScope {
+		v.scope.Notes = append(v.scope.Notes,
+			"These names are from all namespaces. Add --namespace before you pass them to another command.")
 	}
 	for _, note := range v.scope.Notes {
 		fmt.Fprintln(v.notes, printable(note))
@@ -148,7 +150,8 @@ func (v *statusView) lines(fleets []fleetStatus) []string {
 	}
 }
 
-// showsTable is also true for one fleet, if a flag asks for something that only a table has.
+// showsTable reports whether the output is a table. A single fleet gets one only with -o wide or
+// --no-headers.
 func (v *statusView) showsTable() bool {
 	isListed := v.name == "" || v.noHeaders
 	return v.format == "wide" || (v.format == "text" && isListed)
@@ -168,10 +171,10 @@ type fleetStatus struct {
 	relay   *v1alpha1.OutboxRelay
 }
 
-// MarshalJSON keeps the words that scripts know in the fields state, and adds the word of all
-// displays as summaryState.
+// MarshalJSON writes each "state" with the values that scripts rely on (see fleet.ScriptState), and
+// adds the displayed state as "summaryState".
 func (f fleetStatus) MarshalJSON() ([]byte, error) {
-	type fields fleetStatus // It lacks this method.
+	type fields fleetStatus // This type has no MarshalJSON, which avoids endless recursion.
 	document := struct {
 		fields
 
@@ -186,11 +189,12 @@ func (f fleetStatus) MarshalJSON() ([]byte, error) {
 
 func (f fleetStatus) key() string { return f.Namespace + "/" + f.Name }
 
-// statusesOf returns the worst first, and never nil, which JSON would show as null.
+// statusesOf summarizes the fleets, the worst first. It never returns nil, which is null in JSON.
 func statusesOf(relays []*v1alpha1.OutboxRelay, now time.Time, absent fleet.AbsentOperators, flags ...string) []fleetStatus {
 	fleets := make([]fleetStatus, 0, len(relays))
 	for _, relay := range relays {
-		fleets = append(fleets, fleetStatus{fleet.Summarize(relay, now).WithOperators(absent).WithFlags(flags), relay.Status.Scaling, relay})
+		summary := fleet.Summarize(relay, now).WithOperators(absent).WithFlags(flags)
+		fleets = append(fleets, fleetStatus{summary, relay.Status.Scaling, relay})
 	}
 	slices.SortFunc(fleets, func(a, b fleetStatus) int { return fleet.WorstFirst(a.Summary, b.Summary) })
 	return fleets

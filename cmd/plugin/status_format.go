@@ -19,7 +19,8 @@ import (
 
 const unknownFigure = "-"
 
-// countFigure marks a count that has reached its limit, which may be nil, as a lower bound.
+// countFigure formats a count with thousands separators. It appends "+" if the count has reached
+// limit, which may be nil.
 func countFigure(count, limit *int64) string {
 	if count == nil {
 		return unknownFigure
@@ -61,7 +62,7 @@ func desiredFigure(relays *int32) string {
 	return strconv.Itoa(int(*relays))
 }
 
-// sparesNote follows the number of ready relays.
+// sparesNote returns a suffix such as " (2 spare)" for the number of ready relays.
 func sparesNote(spares int32) string {
 	if spares == 0 {
 		return ""
@@ -69,7 +70,7 @@ func sparesNote(spares int32) string {
 	return fmt.Sprintf(" (%d spare)", spares)
 }
 
-// timeAgo tolerates a clock that is behind the cluster's.
+// timeAgo formats a time as in "5m ago". A future time, caused by clock skew, counts as now.
 func timeAgo(then, now time.Time) string {
 	return duration.HumanDuration(max(0, now.Sub(then))) + " ago"
 }
@@ -110,8 +111,8 @@ func writeDocument(w io.Writer, format string, value any) error {
 	if err != nil {
 		return err
 	}
-	// The library cannot be made to escape marks of the writing direction. The escaped JSON is YAML
-	// too.
+	// The YAML library does not escape Unicode's bidirectional marks. If its output has any, print
+	// the escaped JSON instead, which is valid YAML too.
 	if !bytes.ContainsFunc(data, isHidden) {
 		document = string(data)
 	}

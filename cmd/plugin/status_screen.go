@@ -19,15 +19,16 @@ import (
 
 const (
 	minScreenWidth, maxScreenWidth = 40, 100
-	// screenHeight leaves one of 24 lines to the prompt.
+	// screenHeight fits a terminal of 24 lines, with one left for the prompt.
 	screenHeight = 23
 	labelWidth   = 14
-	// sectionHeight limits the scaling decisions and the other problems. At the full width, it is
-	// enough for the operator's messages.
+	// sectionHeight is the number of lines for scaling decisions, and for secondary problems. At
+	// the full width, it is enough for the operator's messages.
 	sectionHeight = 3
 )
 
-// screenWidth follows a narrow terminal, because --watch cuts lines that are too long.
+// screenWidth returns the width at which to wrap text. It shrinks on a narrow terminal, because
+// --watch cuts off lines that are too long.
 func screenWidth(out io.Writer) int {
 	if fd, isTerminal := terminalOf(out); isTerminal {
 		if width, _, err := term.GetSize(fd); err == nil && width > 0 {
@@ -37,8 +38,8 @@ func screenWidth(out io.Writer) int {
 	return maxScreenWidth
 }
 
-// fleetScreen shows one fleet. If the screen is too small, the earlier scaling decisions give way
-// first.
+// fleetScreen returns the lines of one fleet's detailed view. If they do not fit the screen, it
+// drops the oldest scaling decisions first.
 func fleetScreen(f fleetStatus, now time.Time, width int, coloured bool) []string {
 	sampled := unknownFigure
 	if f.SampledAt != nil {
@@ -75,7 +76,8 @@ func identityLines(f fleetStatus, width int) []string {
 	if f.Table == "" {
 		return nil
 	}
-	return wrapText(fmt.Sprintf("table %s at %s, topic %s, version %s", f.Table, f.Database, f.Topic, cmp.Or(f.Version, unknownFigure)), width-labelWidth, 2)
+	text := fmt.Sprintf("table %s at %s, topic %s, version %s", f.Table, f.Database, f.Topic, cmp.Or(f.Version, unknownFigure))
+	return wrapText(text, width-labelWidth, 2)
 }
 
 func waitingLine(f fleetStatus) string {
@@ -129,7 +131,8 @@ func scalingLines(scaling *v1alpha1.ScalingStatus, now time.Time, width, height 
 		decision = wrapText(scaling.Reason+": "+scaling.Message, width-labelWidth, height)
 	}
 	for _, change := range scaling.Recent[:min(len(scaling.Recent), sectionHeight)] {
-		changes = append(changes, clipText(fmt.Sprintf("%s: from %d to %d (%s)", timeAgo(change.Time.Time, now), change.From, change.To, change.Reason), width))
+		line := fmt.Sprintf("%s: from %d to %d (%s)", timeAgo(change.Time.Time, now), change.From, change.To, change.Reason)
+		changes = append(changes, clipText(line, width))
 	}
 	return decision, changes
 }
@@ -156,7 +159,8 @@ func labelled(label string, texts ...string) (lines []string) {
 
 func clipText(text string, width int) string { return wrapText(text, width-labelWidth, 1)[0] }
 
-// wordOrCommand keeps a command in backticks on one line, so that it can be copied.
+// wordOrCommand matches a word, or a whole command in backticks. A command thus stays on one line
+// and can be copied.
 var wordOrCommand = regexp.MustCompile("(?:`[^`]*`|\\S)+")
 
 // wrapText makes text printable and breaks it into at most height lines. An ellipsis marks a cut.
@@ -168,7 +172,7 @@ func wrapText(text string, width, height int) (lines []string) {
 			lines[last] += " " + word
 			continue
 		}
-		if strings.HasPrefix(word, "`kubectl ") { // Its first line alone would run without --context.
+		if strings.HasPrefix(word, "`kubectl ") { // Never split a command: its first part could run without --context.
 			lines = append(lines, word)
 			continue
 		}

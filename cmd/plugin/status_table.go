@@ -12,7 +12,8 @@ var (
 	wideHeader  = slices.Concat(fleetHeader, []string{"OLDEST", "DELIVERY", "ORDERING", "TABLE", "TOPIC", "VERSION"})
 )
 
-// fleetTable remembers its widths, so that the rows that a watch appends stay under the header.
+// fleetTable formats fleets as a table. It remembers its column widths, so that the rows that
+// --watch appends line up with the header.
 type fleetTable struct {
 	coloured, isWide, skipsHeader bool
 	widths                        []int
@@ -20,19 +21,27 @@ type fleetTable struct {
 
 func (t *fleetTable) row(f fleetStatus) []string {
 	row := []string{
-		f.Namespace, f.Name, string(f.State), secondsFigure(f.AgeSeconds) + "/" + secondsFigure(new(int64(f.TargetSeconds))),
-		countFigure(f.Waiting, f.CountLimit), countFigure(f.Failed, f.CountLimit), countFigure(f.Blocked, f.CountLimit), rateFigure(f.EventsPerSecond),
-		fmt.Sprintf("%d/%s%s", f.ReadyRelays, desiredFigure(f.DesiredRelays), sparesNote(f.SpareRelays)), printable(f.Reason),
+		f.Namespace,
+		f.Name,
+		string(f.State),
+		secondsFigure(f.AgeSeconds) + "/" + secondsFigure(new(int64(f.TargetSeconds))),
+		countFigure(f.Waiting, f.CountLimit),
+		countFigure(f.Failed, f.CountLimit),
+		countFigure(f.Blocked, f.CountLimit),
+		rateFigure(f.EventsPerSecond),
+		fmt.Sprintf("%d/%s%s", f.ReadyRelays, desiredFigure(f.DesiredRelays), sparesNote(f.SpareRelays)),
+		printable(f.Reason),
 	}
 	if t.isWide {
-		for _, cell := range []string{secondsFigure(f.OldestUnsentSeconds), f.Delivery, f.Ordering, f.Table, f.relay.Spec.EffectiveTopic(), f.Version} {
+		cells := []string{secondsFigure(f.OldestUnsentSeconds), f.Delivery, f.Ordering, f.Table, f.relay.Spec.EffectiveTopic(), f.Version}
+		for _, cell := range cells {
 			row = append(row, printable(cmp.Or(cell, unknownFigure)))
 		}
 	}
 	return row
 }
 
-// lines starts with the header only the first time.
+// lines returns one row per fleet. Only the first call adds the header.
 func (t *fleetTable) lines(fleets []fleetStatus) (lines []string) {
 	header := fleetHeader
 	if t.isWide {

@@ -43,7 +43,8 @@ func (v *statusView) watch(ctx context.Context, cluster *fleet.Cluster) error {
 	}
 	snapshots := cluster.WatchFleets(ctx, v.scope.Namespaces, v.name)
 	absent := fleet.FollowOperators(ctx, func() *fleet.Cluster { return cluster }, v.scope)
-	// Time alone changes the output: a status grows old. A tick sends no request.
+	// Render every second, because a status can become outdated without any change in the cluster.
+	// This sends no request.
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
@@ -59,7 +60,8 @@ func (v *statusView) watch(ctx context.Context, cluster *fleet.Cluster) error {
 		if len(w.relays) < len(v.scope.Namespaces) {
 			continue
 		}
-		if err := w.show(statusesOf(slices.Concat(slices.Collect(maps.Values(w.relays))...), time.Now(), absent(), v.flags...)); err != nil {
+		relays := slices.Concat(slices.Collect(maps.Values(w.relays))...)
+		if err := w.show(statusesOf(relays, time.Now(), absent(), v.flags...)); err != nil {
 			return err
 		}
 	}

@@ -17,7 +17,8 @@ import (
 
 // fleetType matches kubectl's words for an OutboxRelay: singular, plural or short, and optionally
 // with a version and the group.
-var fleetType = regexp.MustCompile(`(?i)^(outboxrelays?|obr)((\.v1(alpha|beta)1)?\.` + regexp.QuoteMeta(v1alpha1.GroupVersion.Group) + `)?$`)
+var fleetType = regexp.MustCompile(`(?i)^(outboxrelays?|obr)((\.v1(alpha|beta)1)?\.` +
+	regexp.QuoteMeta(v1alpha1.GroupVersion.Group) + `)?$`)
 
 // resourceName is a fleet's name as `kubectl get -o name` prints it.
 func resourceName(name string) string {
@@ -36,7 +37,8 @@ func parseFleetName(arg string) (client.ObjectKey, error) {
 	case fleetType.MatchString(prefix):
 		return client.ObjectKey{Name: name}, nil
 	case len(validation.IsDNS1123Label(prefix)) > 0:
-		return client.ObjectKey{}, fmt.Errorf("%q is not the name of a fleet: %q is neither a namespace nor the type outboxrelay", arg, prefix)
+		return client.ObjectKey{}, fmt.Errorf("%q is not the name of a fleet: %q is neither a namespace nor the type outboxrelay",
+			arg, prefix)
 	default:
 		return client.ObjectKey{Namespace: prefix, Name: name}, nil
 	}
@@ -50,7 +52,8 @@ func needsFleetName(c *cobra.Command, args []string) error {
 	return nil
 }
 
-// toFleet connects, and locates a fleet. The namespace in a name becomes that of the connection.
+// toFleet connects to the cluster, and resolves a NAME argument. With NAMESPACE/NAME, it also sets
+// the connection's namespace.
 func (connect connector) toFleet(arg string) (*fleet.Cluster, client.ObjectKey, error) {
 	key, err := parseFleetName(arg)
 	if err != nil {
@@ -63,7 +66,8 @@ func (connect connector) toFleet(arg string) (*fleet.Cluster, client.ObjectKey, 
 	case key.Namespace == "":
 		key.Namespace = cluster.Namespace
 	case cluster.NamespaceIsExplicit && key.Namespace != cluster.Namespace:
-		return nil, key, fmt.Errorf("%q names a fleet in namespace %q, but --namespace is %q: leave one of them out", arg, key.Namespace, cluster.Namespace)
+		return nil, key, fmt.Errorf("%q names a fleet in namespace %q, but --namespace is %q: leave one of them out",
+			arg, key.Namespace, cluster.Namespace)
 	default:
 		cluster.Namespace, cluster.NamespaceIsExplicit, cluster.NamespaceIsInName = key.Namespace, true, true
 	}
@@ -98,7 +102,7 @@ func (f *selectorFlag) Set(value string) error {
 // String is the whole selector.
 func (f *selectorFlag) String() string { return *f.joined }
 
-// Type is the word for the value in the help.
+// Type returns the type name that the help shows.
 func (*selectorFlag) Type() string { return "string" }
 
 // The help of -A. Commands that only show fleets look in all namespaces without it too.
@@ -121,8 +125,8 @@ func (s *selection) acceptsName(c *cobra.Command, args []string) error {
 	}
 }
 
-// needsNameOrSelector is acceptsName for commands that change fleets. An unset shell variable must
-// not select all fleets, so it refuses an empty selector.
+// needsNameOrSelector validates the arguments of commands that change fleets. An unset shell
+// variable must not select all fleets, so it refuses an empty selector.
 func (s *selection) needsNameOrSelector(c *cobra.Command, args []string) error {
 	if len(args) == 0 && strings.TrimSpace(s.selector) == "" {
 		return fmt.Errorf("name one fleet: %s, or select fleets with --selector LABELS", c.UseLine())
@@ -196,7 +200,8 @@ func noFleetsIn(scope fleet.Scope, selector string) string {
 	return printable(text)
 }
 
-// forEachFleet goes on after an error, so that one fleet does not keep the others from changing.
+// forEachFleet calls do for each fleet and joins the errors, so that one failure does not stop the
+// other changes.
 func forEachFleet(keys []client.ObjectKey, do func(client.ObjectKey) error) error {
 	var problems []error
 	for _, key := range keys {

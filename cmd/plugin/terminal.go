@@ -7,7 +7,8 @@ import (
 	"golang.org/x/term"
 )
 
-// printable keeps text from the cluster on one line, and keeps it from controlling the terminal.
+// printable replaces line breaks and control characters, so that text from the cluster stays on one
+// line and cannot control the terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

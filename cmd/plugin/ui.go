@@ -58,7 +58,8 @@ Anything you do on the page uses your own permissions.`,
 	c.Flags().StringVar(&options.BasePath, "base-path", "/", "the URL path of the page")
 	c.Flags().BoolVar(&options.ReadOnly, "read-only", false, "refuse to suspend, resume, replay and discard")
 	c.Flags().BoolVar(&noBrowser, "no-browser", false, "print the address without opening a browser")
-	c.Flags().BoolVar(&noToken, "no-token", false, "leave the random token out of the address, so that every user of this computer can use the page")
+	c.Flags().BoolVar(&noToken, "no-token", false,
+		"leave the random token out of the address, so that every user of this computer can use the page")
 	selected.addFlags(c, showAllNamespaces)
 	return c
 }

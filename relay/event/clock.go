@@ -14,7 +14,8 @@ type Deadline struct {
 	mu      sync.Mutex
 	at      time.Time
 	expired bool
-	// timers end the contexts of Context.
+	// timers has one timer for each context that Context has returned, to cancel it at the
+	// deadline.
 	timers []*time.Timer
 }
 
@@ -106,7 +107,7 @@ const (
 	WakeLockEvery = 8 * Tick
 )
 
-// tickOffset keeps different relays out of step.
+// tickOffset shifts this process's ticks randomly, so that relays do not all query at once.
 var tickOffset = rand.N(time.Second) //nolint:gosec // Jitter needs no secrecy.
 
 // UntilNext returns the time to the next multiple of period.

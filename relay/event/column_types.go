@@ -4,7 +4,7 @@ package event
 // a value by its column's type.
 type ColumnTypes struct{ Key, Payload ColumnType }
 
-// ColumnType is a part of a column's definition.
+// ColumnType has the type, nullability and default of a column.
 type ColumnType struct {
 	// Name is the base type without a length, as PostgreSQL's format_type names it.
 	Name    string

@@ -26,7 +26,7 @@ type Event struct {
 	Headers []Header
 	// EncoderValues are the row's values in the mapping's EncoderColumns, with "" for NULL.
 	EncoderValues []string
-	// Columns is shared by the events of a table.
+	// Columns has the SQL types of the key and the payload. All events of a table share it.
 	Columns *ColumnTypes
 	// ContentType is the payload's media type, or empty if unknown.
 	ContentType string
@@ -139,9 +139,9 @@ type Batch struct {
 	LastDrawn *int64
 	// SawLastDrawn is set if the claim has listed the row with that number.
 	SawLastDrawn bool
-	// Journal is nil unless delivery is exactly once.
+	// Journal records what is sent of this batch. It is nil unless delivery is exactly once.
 	Journal Journal
-	// Claim is private to the store.
+	// Claim is the store's own state for this batch. Other packages do not look into it.
 	Claim any
 }
 
@@ -199,11 +199,11 @@ type Action int
 const (
 	// Leave records nothing: the claim runs out by itself.
 	Leave Action = iota
-	// Sent ends the row as published.
+	// Sent records the row as published.
 	Sent
 	// Retry makes the row READY again, due after Delay.
 	Retry
-	// Fail ends the row as FAILED: unresolved, visible, repairable.
+	// Fail marks the row as FAILED. It stays in the table until a user replays or discards it.
 	Fail
 )
 
@@ -251,8 +251,14 @@ func (s RowCounts) Unchanged() int { return s.AlreadyRecorded + s.MovedByConsume
 // Add adds the counts of o.
 func (s RowCounts) Add(o RowCounts) RowCounts {
 	return RowCounts{
-		Sent: s.Sent + o.Sent, Retried: s.Retried + o.Retried, Failed: s.Failed + o.Failed, Released: s.Released + o.Released,
-		Renewed: s.Renewed + o.Renewed, AlreadyRecorded: s.AlreadyRecorded + o.AlreadyRecorded, MovedByConsumer: s.MovedByConsumer + o.MovedByConsumer, Stale: s.Stale + o.Stale,
+		Sent:            s.Sent + o.Sent,
+		Retried:         s.Retried + o.Retried,
+		Failed:          s.Failed + o.Failed,
+		Released:        s.Released + o.Released,
+		Renewed:         s.Renewed + o.Renewed,
+		AlreadyRecorded: s.AlreadyRecorded + o.AlreadyRecorded,
+		MovedByConsumer: s.MovedByConsumer + o.MovedByConsumer,
+		Stale:           s.Stale + o.Stale,
 	}
 }
 

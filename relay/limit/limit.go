@@ -18,7 +18,7 @@ const (
 	Digits = 1000
 )
 
-// Error says which limit an input is past. It holds nothing of the input.
+// Error says which limit an input exceeds. It never quotes the input.
 type Error string
 
 func (e Error) Error() string { return string(e) }
@@ -40,11 +40,11 @@ var (
 	errLargeExponent = Error(fmt.Sprintf("a number has an exponent beyond %d", Digits))
 )
 
-// JSON has the limits that differ between the uses of JSON.
+// JSON holds the maximum size and nesting depth of a JSON text, which each caller chooses.
 type JSON struct{ MiB, Depth int }
 
-// Check reads the text once, and allocates nothing. It counts values and names, and leaves the
-// syntax to the parser.
+// Check returns an Error if text exceeds a limit, and otherwise the number of its values and member
+// names. It makes one pass without allocating, and leaves syntax errors to the parser.
 func (l JSON) Check(text []byte) (valuesAndNames int, err error) {
 	if len(text) > l.MiB<<20 {
 		return 0, Error(fmt.Sprintf("it is larger than %d MiB", l.MiB))
@@ -62,7 +62,7 @@ func (l JSON) Check(text []byte) (valuesAndNames int, err error) {
 			depth--
 		case ':':
 			names++
-		case 't', 'f', 'n': // No literal has one of these letters after its first.
+		case 't', 'f', 'n': // true, false or null. None has one of these letters after its first.
 			valuesAndNames++
 		case '"':
 			i = closingQuote(text, i)

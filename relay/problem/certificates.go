@@ -3,8 +3,8 @@ package problem
 // This file has the details and messages about the relay's own certificate files, for all servers
 // alike.
 
-// The details of a CredentialsInvalid that say what a certificate file is. Each accompanies the
-// details that name the files.
+// These details of CredentialsInvalid say what is wrong with a certificate or key file. Each
+// accompanies the details that name the files.
 const (
 	DetailNoCertificate  = "noCertificate"
 	DetailNoKey          = "noKey"
@@ -23,8 +23,8 @@ const (
 	DetailSwappedPair    = "swappedPair"
 )
 
-// fileFaults continue a sentence that begins with the names of the files. The commands have no
-// backslash or double quote, so that they can be copied from a JSON log.
+// fileFaults has the message for each of these details, which follows the names of the files. The
+// commands have no backslash or double quote, so that they can be copied from a JSON log.
 var fileFaults = []Variant{
 	{DetailNoCertificate, "holds no valid PEM certificate: it needs a complete block from BEGIN CERTIFICATE to END CERTIFICATE"},
 	{DetailNoKey, "holds no valid PEM private key of type RSA, ECDSA or Ed25519"},
@@ -47,7 +47,8 @@ var fileFaults = []Variant{
 
 const servesAsBoth = ", and use the result as both certificate and key"
 
-// FileFault words one of the details above, for a log. files is the subject of the sentence.
+// FileFault returns the log message for a faulty certificate or key file. The message begins with
+// files.
 func FileFault(files, detail string) string {
 	for _, v := range fileVariants(files) {
 		if v.Detail == detail {
@@ -64,7 +65,7 @@ func fileVariants(files string) (variants []Variant) {
 	return variants
 }
 
-// The details of a server's refusal of the relay's side of TLS.
+// These details say why a server has refused the relay's TLS handshake or client certificate.
 const (
 	DetailClientCertificateMissing = "clientCertificateMissing"
 	DetailClientCertificateExpired = "clientCertificateExpired"
@@ -73,15 +74,15 @@ const (
 	DetailClientCertificateRefused = "clientCertificateRefused"
 	// DetailTLSAlert: the server has sent an alert that does not concern a certificate.
 	DetailTLSAlert = "tlsAlert"
-	// DetailHangUpAfterTLS: a broker has closed the connection where its alert would have come.
+	// DetailHangUpAfterTLS: a broker has hung up right after the handshake, without an alert.
 	DetailHangUpAfterTLS = "hangUpAfterTLS"
 	// These two mark an AuthenticationFailed, because PostgreSQL completes the handshake first.
 	DetailClientCertificateUnsent = "clientCertificateUnsent"
 	DetailClientCertificateUser   = "clientCertificateUser"
 )
 
-// alertVariants are for a server that ends the TLS handshake. section is the part of the spec that
-// has the field tls.
+// alertVariants returns the messages for a server that aborts the TLS handshake. section is the
+// part of the spec that has the field tls.
 func alertVariants(server, section string) []Variant {
 	field := section + ".tls.clientCertificateFrom"
 	refuses := server + " refuses the relays' client certificate in " + field

@@ -10,7 +10,8 @@ const (
 )
 
 var notPostgreSQL = Variant{
-	DetailNotPostgreSQL, "the server at the database's address answers, but not in PostgreSQL's protocol: correct the host or the port in {uri}",
+	DetailNotPostgreSQL,
+	"the server at the database's address answers, but not in PostgreSQL's protocol: correct the host or the port in {uri}",
 }
 
 var databaseNetworkSteps = []Variant{

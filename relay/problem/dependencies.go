@@ -8,14 +8,20 @@ import "slices"
 
 // These variants are for relays that get no cloud credentials, and so never reach the server.
 var (
-	identityMissing = Variant{DetailIdentity, "the relays' pods have no cloud identity: for AWS, set spec.serviceAccount.aws.roleARN for IRSA, or create a Pod Identity association " +
-		"for the service account NAME-relay, and delete older pods; for Azure and Google, check that the object in the identity's caFrom exists"}
-	identityInvalid = Variant{DetailIdentity, "the identity cannot be used: AWS needs a URI with one host, the cluster's writer endpoint; " +
+	identityMissing = Variant{DetailIdentity, "the relays' pods have no cloud identity: " +
+		"for AWS, set spec.serviceAccount.aws.roleARN for IRSA, or create a Pod Identity association " +
+		"for the service account NAME-relay, and delete older pods; " +
+		"for Azure and Google, check that the object in the identity's caFrom exists"}
+	identityInvalid = Variant{DetailIdentity, "the identity cannot be used: " +
+		"AWS needs a URI with one host, the cluster's writer endpoint; " +
 		"for Azure and Google, the identity's caFrom must hold certificates in PEM"}
 	identityRefused = Variant{DetailIdentity, "the cloud provider refuses to issue credentials to the relays: " +
-		"check that the role or identity exists, and that it trusts the service account NAME-relay; the relays' logs have the provider's error code"}
-	identityUnreachable = Variant{DetailIdentity, "the relays cannot get cloud credentials, because the provider's token service does not answer: check network policies and private endpoints"}
-	identityUntrusted   = Variant{DetailIdentity, "the relays do not trust the certificate of the cloud provider's token service: check the identity's endpoints and caFrom"}
+		"check that the role or identity exists, and that it trusts the service account NAME-relay; " +
+		"the relays' logs have the provider's error code"}
+	identityUnreachable = Variant{DetailIdentity, "the relays cannot get cloud credentials, " +
+		"because the provider's token service does not answer: check network policies and private endpoints"}
+	identityUntrusted = Variant{DetailIdentity, "the relays do not trust the certificate of the cloud provider's token service: " +
+		"check the identity's endpoints and caFrom"}
 )
 
 // These variants are for relays that get no OAuth token, and so never reach the broker.
@@ -26,9 +32,10 @@ var (
 		"check tokenEndpoint and caFrom in spec.kafka.authentication.oauth; the relays' logs say what is wrong"}
 )
 
-// identityGuides ends the action of a problem that a cloud identity can cause, where there is no
-// Secret to correct.
-const identityGuides = "If you use a cloud identity, check its setup for [AWS](../guides/aws-iam.md), [Azure](../guides/azure.md) or [Google Cloud](../guides/google-cloud.md)."
+// identityGuides links to the cloud setup guides. It is appended to the Action of problems that a
+// cloud identity can cause, where there is no Secret to correct.
+const identityGuides = "If you use a cloud identity, check its setup for [AWS](../guides/aws-iam.md), " +
+	"[Azure](../guides/azure.md) or [Google Cloud](../guides/google-cloud.md)."
 
 // The problems of any connection.
 var (
@@ -47,14 +54,16 @@ var (
 	CredentialsInvalid = define("CredentialsInvalid", Row{
 		Dependency: Database, Recovery: NeedsUser,
 		Variants: append([]Variant{identityInvalid}, fileVariants("{databaseObjects}")...),
-		Meaning:  "The Secret for the database does not contain a valid URI or PEM data, or the URI has an [unsupported parameter](../guides/connections.md#uri-parameters).",
-		Action:   "Correct it as the message describes.",
+		Meaning: "The Secret for the database does not contain a valid URI or PEM data, " +
+			"or the URI has an [unsupported parameter](../guides/connections.md#uri-parameters).",
+		Action: "Correct it as the message describes.",
 	}, Row{
 		Dependency: Broker, Recovery: NeedsUser, Reason: "BrokerCredentialsInvalid",
 		Variants: append([]Variant{identityInvalid}, fileVariants("{brokerObjects}")...),
 		Meaning:  "A Secret for the broker is malformed.",
 		Action:   "Correct it as the message describes.",
-	}, registryMisconfigured("{registryObjects} cannot be read: certificates and keys must be PEM and match each other, and a token must not start with \"Bearer\"",
+	}, registryMisconfigured("{registryObjects} cannot be read: "+
+		"certificates and keys must be PEM and match each other, and a token must not start with \"Bearer\"",
 		fileVariants("{registryObjects}")...))
 
 	TLSTooWeak = define("TLSTooWeak", Row{
@@ -69,40 +78,48 @@ var (
 		Dependency: Database, Recovery: Misconfigured, Reason: "DatabaseTLSFailed",
 		Variants: append(append([]Variant{{
 			DetailNoSubjectAltName,
-			"the database's certificate has no subject alternative name: reissue it with one, or use spec.database.tls.mode VerifyCA and no stricter sslmode",
+			"the database's certificate has no subject alternative name: " +
+				"reissue it with one, or use spec.database.tls.mode VerifyCA and no stricter sslmode",
 		}, identityUntrusted}, databaseTLSSteps...), alertVariants("the database", "spec.database")...),
 		Meaning: "The relays reject the server's certificate, the server rejects theirs, or it does not offer TLS.",
 		Action: "If the message names the client certificate, correct `database.tls.clientCertificateFrom`. " +
-			"Otherwise set the CA in `database.tls.caFrom`, or omit that field if the CA is public, as with [RDS Proxy](../guides/aws-iam.md#rds-proxy). " +
-			"Check that the certificate covers the host in the URI. Cloud SQL's [shared CA](../guides/google-cloud.md#the-database) needs VerifyFull.",
+			"Otherwise set the CA in `database.tls.caFrom`, " +
+			"or omit that field if the CA is public, as with [RDS Proxy](../guides/aws-iam.md#rds-proxy). " +
+			"Check that the certificate covers the host in the URI. " +
+			"Cloud SQL's [shared CA](../guides/google-cloud.md#the-database) needs VerifyFull.",
 	}, Row{
 		Dependency: Broker, Recovery: Misconfigured, Reason: "BrokerTLSFailed",
 		Message: "no TLS connection to {brokers}: the handshake fails, and the relays' logs say why; check spec.kafka.tls",
 		Variants: append([]Variant{
 			tokenEndpointUntrusted, hangUpAfterTLS,
-			{DetailNoSubjectAltName, "the broker's certificate has no subject alternative name: reissue it with one, or set spec.kafka.tls.mode to VerifyCA"},
+			{DetailNoSubjectAltName, "the broker's certificate has no subject alternative name: " +
+				"reissue it with one, or set spec.kafka.tls.mode to VerifyCA"},
 			identityUntrusted,
 		}, slices.Concat(alertVariants("{brokers}", "spec.kafka"), brokerTLSSteps)...),
 		Meaning: "The TLS handshake with the broker fails, or `kafka.tls` does not fit the port.",
 		Action:  "Correct `kafka.tls`, the port or the certificate, as the message describes.",
-	}, registryMisconfigured("no TLS connection to {registry}: a certificate is not accepted, or the port does not offer TLS; check spec.schemaRegistry.tls",
+	}, registryMisconfigured("no TLS connection to {registry}: "+
+		"a certificate is not accepted, or the port does not offer TLS; check spec.schemaRegistry.tls",
 		httpTLSVariants("{registry}", "spec.schemaRegistry")...))
 
 	AuthenticationFailed = define("AuthenticationFailed", Row{
 		Dependency: Database, Recovery: Misconfigured, Reason: "DatabaseAuthenticationFailed",
 		Variants: append(append([]Variant{identityRefused}, databaseLoginSteps...), certificateLoginVariants...),
 		Meaning:  "The database rejects the user name, the password or the cloud identity, or `pg_hba.conf` does not admit the relays.",
-		Action:   "Correct the Secret, or what the message names on the server. The relays pick up the change without a restart. " + identityGuides,
+		Action: "Correct the Secret, or what the message names on the server. " +
+			"The relays pick up the change without a restart. " + identityGuides,
 	}, Row{
 		Dependency: Broker, Recovery: Misconfigured, Reason: "BrokerAuthenticationFailed",
 		Variants: append([]Variant{identityRefused}, brokerLoginSteps...),
 		Meaning:  "The broker rejects the login.",
 		Action:   "Correct the Secret or `kafka.authentication`. " + identityGuides,
-	}, registryMisconfigured("{registry} refuses the login, or denies access to a subject: check spec.schemaRegistry.authentication and the user's permissions"))
+	}, registryMisconfigured("{registry} refuses the login, or denies access to a subject: "+
+		"check spec.schemaRegistry.authentication and the user's permissions"))
 
 	Unreachable = define("Unreachable", Row{
 		Dependency: Database, Recovery: Outage, Reason: "DatabaseUnreachable",
-		Message:  "no connection to the database, as during a restart or a failover: the relays keep trying the address in {uri}, and log what they see",
+		Message: "no connection to the database, as during a restart or a failover: " +
+			"the relays keep trying the address in {uri}, and log what they see",
 		Variants: append([]Variant{identityUnreachable}, databaseNetworkSteps...),
 		Meaning:  "The relays cannot connect to the database.",
 		Action: "If the fleet has worked before, look for a restart or a failover of the database: the relays reconnect by themselves. " +
@@ -112,7 +129,8 @@ var (
 		Message:  "no connection to {brokers}: check that the brokers are running; the relays' logs name the step that failed",
 		Variants: append([]Variant{tokenEndpointUnreachable, identityUnreachable}, brokerUnreachableSteps...),
 		Meaning:  "The relays cannot connect to the broker. Events wait in the table without using up their attempts.",
-		Action:   "Check that the broker is running. The relays' log names the [step that failed](../guides/brokers.md#when-a-connection-fails).",
+		Action: "Check that the broker is running. " +
+			"The relays' log names the [step that failed](../guides/brokers.md#when-a-connection-fails).",
 	}, Row{
 		Dependency: Registry, Recovery: Outage, Reason: "RegistryUnreachable",
 		Message: "{registry} does not answer: check that it is running, and check spec.schemaRegistry.url and your network policies; " +
@@ -124,7 +142,7 @@ var (
 	})
 )
 
-// DiskFullAdvice is the same in the relay's log and in the operator's condition.
+// DiskFullAdvice is the message for a full database disk, in the log and in the condition.
 const DiskFullAdvice = "the database's disk is full, or its quota is used up: enlarge it or free space, and keep the waiting rows; " +
 	"relays must write to the database in order to publish, and continue by themselves"
 
@@ -138,10 +156,12 @@ var (
 	})
 	PoolingMismatch = define("PoolingMismatch", Row{
 		Dependency: Database, Severity: Blocking, Recovery: NeedsUser,
-		Message: "the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in {uri}; " + PoolingStays,
+		Message: "the connection uses a pooler in transaction mode: " +
+			"set spec.database.pooling to Transaction, or bypass the pooler in {uri}; " + PoolingStays,
 		Meaning: "`database.pooling` is Session, but the [pooler](../guides/connections.md#poolers) is in transaction mode.",
 		Action: "Bypass the pooler, or switch it to session mode and restart the relays. " +
-			"If its mode [changed while relays were running](../guides/connections.md#a-pooler-that-changes-its-mode), also make it reopen its server connections.",
+			"If its mode [changed while relays were running](../guides/connections.md#a-pooler-that-changes-its-mode), " +
+			"also make it reopen its server connections.",
 		InRows: "You can also keep the pooler, and [set `database.pooling: Transaction`](#behind-a-pooler-in-transaction-mode).",
 	})
 	ReadOnly = define("ReadOnly", Row{
@@ -154,7 +174,8 @@ var (
 		Dependency: Database, Severity: Blocking, Recovery: Outage,
 		Message:  "the database refuses statements: see the logs of the relays and of the database",
 		Variants: append([]Variant{{DetailDiskFull, DiskFullAdvice}}, databaseServerSteps...),
-		Meaning: "Statements fail, a connection limit is reached, PostgreSQL is too old, or the [disk is full](../operations/troubleshooting.md#the-disk-is-full). " +
+		Meaning: "Statements fail, a connection limit is reached, PostgreSQL is too old, " +
+			"or the [disk is full](../operations/troubleshooting.md#the-disk-is-full). " +
 			"From `schema check`, this code means that the role or the database has a CONNECTION LIMIT below three.",
 		Action: "Apply the fix in the message. If it names none, read the logs of the relays and the database.",
 		InRows: "A CONNECTION LIMIT of two is enough.",
@@ -167,12 +188,15 @@ var (
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {table} does not exist: create it, correct spec.table (views are not supported), or grant USAGE on its schema",
 		Variants: []Variant{
-			{DetailCrashes, "the table relayfleet_crashes is missing for table {table}. If it used to exist, an ORM's migration has probably dropped it: " +
+			{DetailCrashes, "the table relayfleet_crashes is missing for table {table}. " +
+				"If it used to exist, an ORM's migration has probably dropped it: " +
 				"run relayfleet schema apply --own-schema --role ROLE to create it in a schema that ORMs leave alone"},
 			{DetailJournal, "the table relayfleet_journal, which spec.delivery ExactlyOnce needs, is missing for table {table}: " +
-				"run relayfleet schema apply --delivery ExactlyOnce --role ROLE to create it, and add --own-schema if an ORM might drop it"},
+				"run relayfleet schema apply --delivery ExactlyOnce --role ROLE to create it, " +
+				"and add --own-schema if an ORM might drop it"},
 		},
-		Meaning: "The table does not exist, is a view, or is not visible to the role. Relays also need `relayfleet_crashes` and, with ExactlyOnce, `relayfleet_journal`.",
+		Meaning: "The table does not exist, is a view, or is not visible to the role. " +
+			"Relays also need `relayfleet_crashes` and, with ExactlyOnce, `relayfleet_journal`.",
 		Action: "[Create the table](../guides/tables.md), correct `spec.table`, or grant USAGE on the schema. " +
 			"Make sure that your [ORM's migrations](../guides/tables.md#orm-migrations) do not drop it.",
 		InRows: "Relays need neither `relayfleet_crashes` nor `relayfleet_journal`.",
@@ -183,12 +207,14 @@ var (
 			"set spec.mapping.preset to that preset (the default is Queue in v1beta1 and Relayfleet in v1alpha1)",
 		Meaning: "The table's columns belong to a different preset than the one in `mapping.preset`.",
 		Action:  "Set `mapping.preset` to the preset named in the message.",
-		InRows: "The preset is Queue but the table has the claim columns of another preset, or the reverse. Set the preset that matches the table. " +
+		InRows: "The preset is Queue but the table has the claim columns of another preset, or the reverse. " +
+			"Set the preset that matches the table. " +
 			"Claiming such a table by shard has [further requirements](../reference/presets.md#tables-without-a-status-column).",
 	})
 	ColumnsMissing = define("ColumnsMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "table {table} lacks columns{columns}: relayfleet schema check shows which ones to add, and which ones you can turn off in spec.mapping",
+		Message: "table {table} lacks columns{columns}: " +
+			"relayfleet schema check shows which ones to add, and which ones you can turn off in spec.mapping",
 		Meaning: "A mapped column does not exist. `schema check` shows which columns `schema apply` can add, and which are optional.",
 		Action:  "Run `relayfleet schema apply`, or correct `spec.mapping`. To do without an optional column, map it to `\"\"`.",
 	})
@@ -201,18 +227,23 @@ var (
 	})
 	PermissionDenied = define("PermissionDenied", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "the database user may not use table {table}: grant SELECT and UPDATE on it, USAGE on its schema, and CONNECT on the database",
+		Message: "the database user may not use table {table}: " +
+			"grant SELECT and UPDATE on it, USAGE on its schema, and CONNECT on the database",
 		Variants: []Variant{
-			{DetailCrashes, "the database user may not use the table relayfleet_crashes: grant SELECT, INSERT and UPDATE on it, and USAGE on its schema"},
-			{DetailJournal, "the database user may not use the table relayfleet_journal: grant SELECT, INSERT and UPDATE on it, and USAGE on its schema"},
+			{DetailCrashes, "the database user may not use the table relayfleet_crashes: " +
+				"grant SELECT, INSERT and UPDATE on it, and USAGE on its schema"},
+			{DetailJournal, "the database user may not use the table relayfleet_journal: " +
+				"grant SELECT, INSERT and UPDATE on it, and USAGE on its schema"},
 			{DetailDelete, "the database user may not delete from table {table}: grant DELETE on it, or set spec.retention.policy to Keep"},
 		},
-		Meaning: "The role lacks a privilege: CONNECT on the database, USAGE on the schema, SELECT on the table, or UPDATE on a column that relays write.",
-		Action:  "[Grant the missing privilege](../operations/security.md#database-role).",
+		Meaning: "The role lacks a privilege: " +
+			"CONNECT on the database, USAGE on the schema, SELECT on the table, or UPDATE on a column that relays write.",
+		Action: "[Grant the missing privilege](../operations/security.md#database-role).",
 	})
 	ColumnsUnwritable = define("ColumnsUnwritable", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "table {table} has columns that relays cannot write{columns}: they must allow NULL and must not be generated; with claims by shard they must not have a default either",
+		Message: "table {table} has columns that relays cannot write{columns}: " +
+			"they must allow NULL and must not be generated; with claims by shard they must not have a default either",
 		Meaning: "A column that relays write is generated, does not allow NULL, or has a default.",
 		Action:  "Change the table, or map other columns.",
 		InRows:  "A column that a claim writes is generated, or the lease or token column does not allow NULL. Defaults are allowed.",
@@ -229,37 +260,44 @@ var (
 	})
 	StatusNotAllowed = define("StatusNotAllowed", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message:  "a column type or a CHECK of table {table} rejects a status in spec.mapping: allow the value, or correct the mapping",
-		Variants: []Variant{{DetailConstraint, "a CHECK or a rule of table {table} rejects the relays' updates: relayfleet schema check shows which one"}},
+		Message: "a column type or a CHECK of table {table} rejects a status in spec.mapping: allow the value, or correct the mapping",
+		Variants: []Variant{{DetailConstraint, "a CHECK or a rule of table {table} rejects the relays' updates: " +
+			"relayfleet schema check shows which one"}},
 		Meaning: "A CHECK constraint or a rule rejects an update that relays make. " +
 			"This includes a CHECK that requires one of your own columns to be set in published rows, " +
 			"which is only a warning if no row is waiting or a trigger might set the column.",
 		Action: "Change the constraint or rule that `relayfleet schema check` reports, or correct `spec.mapping`.",
-		InRows: "The type of the status column (an enum, a domain or a short varchar) or a CHECK rejects a mapped value. Allow the value, or correct `mapping.statuses`.",
+		InRows: "The type of the status column (an enum, a domain or a short varchar) or a CHECK rejects a mapped value. " +
+			"Allow the value, or correct `mapping.statuses`.",
 	})
 	RowSecurity = define("RowSecurity", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "row security may hide rows of table {affectedTable} from the database user: give the user a policy USING (true), or BYPASSRLS",
-		Meaning: "Row-level security applies to the role, and its policies for SELECT and UPDATE are not `USING (true)`. Any rows that they hide would never be published.",
-		Action:  "Give the role a `USING (true)` policy, or BYPASSRLS.",
+		Message: "row security may hide rows of table {affectedTable} from the database user: " +
+			"give the user a policy USING (true), or BYPASSRLS",
+		Meaning: "Row-level security applies to the role, and its policies for SELECT and UPDATE are not `USING (true)`. " +
+			"Any rows that they hide would never be published.",
+		Action: "Give the role a `USING (true)` policy, or BYPASSRLS.",
 	})
 	SequenceBehind = define("SequenceBehind", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "new rows of table {table} would get lower sequence numbers than its unpublished rows, so the relays do not publish: " +
 			"relayfleet schema check prints the repair; if the application supplies the numbers, map columns.sequence to a new column",
-		Meaning: "New rows get [lower numbers](../guides/ordering.md#repair-a-sequence-that-is-behind) than rows that are still unpublished, which would break ordering by key.",
-		Action:  "Run the [repair](../guides/ordering.md#repair-a-sequence-that-is-behind) that `relayfleet schema check` prints.",
+		Meaning: "New rows get [lower numbers](../guides/ordering.md#repair-a-sequence-that-is-behind) " +
+			"than rows that are still unpublished, which would break ordering by key.",
+		Action: "Run the [repair](../guides/ordering.md#repair-a-sequence-that-is-behind) that `relayfleet schema check` prints.",
 	})
 	StatusUnmapped = define("StatusUnmapped", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {table} has an unmapped column that seems to mark rows as published, and relays would publish those rows again: " +
 			"map the column that relayfleet schema check reports, or run relayfleet schema apply with --existing-rows publish or skip",
-		Meaning: "An unmapped column [seems to mark](findings.md#columns-that-may-mark-rows) some rows as published. Relays ignore that column, so they would publish those rows again.",
-		Action:  "Map the column, or [decide what to do with the existing rows](../guides/tables.md#existing-rows).",
+		Meaning: "An unmapped column [seems to mark](findings.md#columns-that-may-mark-rows) some rows as published. " +
+			"Relays ignore that column, so they would publish those rows again.",
+		Action: "Map the column, or [decide what to do with the existing rows](../guides/tables.md#existing-rows).",
 	})
 	ReplicaIdentityMissing = define("ReplicaIdentityMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "table {affectedTable} is in a publication and has no suitable replica identity, so its rows cannot be deleted or updated: " +
+		Message: "table {affectedTable} is in a publication and has no suitable replica identity, " +
+			"so its rows cannot be deleted or updated: " +
 			"relayfleet schema check names the publication",
 		Meaning: "The table is in a publication, and PostgreSQL rejects updates or deletes on it. " +
 			"Either it has no replica identity, or the publication's row filter or column list does not match that identity.",
@@ -277,7 +315,8 @@ var (
 	})
 	DiscardRefused = define("DiscardRefused", Row{
 		Dependency: Replay, Recovery: NeedsUser,
-		Message: "the table relayfleet_replay lacks the column that stores a discarded event: run relayfleet schema apply, and the discard continues",
+		Message: "the table relayfleet_replay lacks the column that stores a discarded event: " +
+			"run relayfleet schema apply, and the discard continues",
 		Variants: []Variant{
 			{DetailDelete, "the relays' role is not allowed to delete the rows to be discarded: " +
 				"grant it DELETE on table {table}, and the discard continues"},
@@ -302,7 +341,8 @@ var (
 		Message: "table {table} belongs to another fleet, which publishes it to a different destination: " +
 			"if this fleet is a copy, give it its own table; " +
 			"the relays' logs name the other fleet, and explain how to replace it",
-		Meaning: "Another fleet has [recorded](../guides/destination.md) a different Kafka cluster, `topic` or `topicFrom` for this table. `schema check` compares only the topics.",
+		Meaning: "Another fleet has [recorded](../guides/destination.md) a different Kafka cluster, " +
+			"`topic` or `topicFrom` for this table. `schema check` compares only the topics.",
 		Action: "If this fleet is a copy, give it a table of its own. " +
 			"Copy `destination.replaces` from the message only if it is meant to replace the recorded fleet, as after a rebuild.",
 	})
@@ -312,7 +352,8 @@ var (
 			"and the new relays must wait until they have stopped; " +
 			"if this persists, look for pods on unreachable nodes",
 		Meaning: "After a [restore](../operations/restore.md) or a change of mapping, ordering, delivery or key encoding, " +
-			"the new relays wait until the old ones have stopped and their claims have expired. The old relays keep publishing until they stop.",
+			"the new relays wait until the old ones have stopped and their claims have expired. " +
+			"The old relays keep publishing until they stop.",
 		Action: "Wait. If this persists, look for old pods on unreachable nodes.",
 	})
 	TableNotOwned = define("TableNotOwned", Row{
@@ -341,9 +382,11 @@ var (
 	})
 	TooManyConnects = define("TooManyConnects", Row{
 		Dependency: Broker, Recovery: Outage,
-		Message: "{brokers} rejects logins with \"Too many connects\": the relays keep retrying; if this persists, use larger MSK brokers, or find the clients that log in often",
-		Meaning: "Together, the cluster's clients exceed MSK's [rate limit for IAM logins](../guides/aws-iam.md#too-many-connects). Events wait without using up their attempts.",
-		Action:  "Wait. If this persists, use larger brokers, or find the clients that log in often.",
+		Message: "{brokers} rejects logins with \"Too many connects\": the relays keep retrying; " +
+			"if this persists, use larger MSK brokers, or find the clients that log in often",
+		Meaning: "Together, the cluster's clients exceed MSK's [rate limit for IAM logins](../guides/aws-iam.md#too-many-connects). " +
+			"Events wait without using up their attempts.",
+		Action: "Wait. If this persists, use larger brokers, or find the clients that log in often.",
 	})
 	BrokerFailed = define("BrokerFailed", Row{
 		Dependency: Broker, Recovery: Outage,
@@ -351,21 +394,25 @@ var (
 		Variants: append([]Variant{
 			{DetailClock, "{brokers} rejects records for {topic}: " + RefusedTimestamp},
 			{DetailTwoClusters, "brokers of two Kafka clusters answer behind {brokers}: " +
-				"correct spec.kafka.bootstrapServers, the addresses behind their names, or the advertised listeners; the logs name both clusters"},
+				"correct spec.kafka.bootstrapServers, the addresses behind their names, or the advertised listeners; " +
+				"the logs name both clusters"},
 		}, brokerMetadataSteps...),
-		Meaning: "The broker rejects requests for every topic in use, or the addresses lead to a controller or to [two clusters](../guides/brokers.md#one-cluster).",
-		Action:  "Look in the logs of the relays and the broker for too few in-sync replicas, a full disk or a missing leader.",
+		Meaning: "The broker rejects requests for every topic in use, " +
+			"or the addresses lead to a controller or to [two clusters](../guides/brokers.md#one-cluster).",
+		Action: "Look in the logs of the relays and the broker for too few in-sync replicas, a full disk or a missing leader.",
 	})
 )
 
 // The problems of the schema registry.
 var (
 	NotARegistry = define("NotARegistry", registryMisconfigured(
-		"{registry} does not answer with Confluent's API: check the scheme and path of spec.schemaRegistry.url; Apicurio serves that API under /apis/ccompat/v7 or v6"))
+		"{registry} does not answer with Confluent's API: check the scheme and path of spec.schemaRegistry.url; "+
+			"Apicurio serves that API under /apis/ccompat/v7 or v6"))
 	SubjectMissing = define("SubjectMissing", subjectUnusable(
 		"the schema registry does not have {subjects}: register it, or correct spec.schemaRegistry"))
 	SchemaUnusable = define("SchemaUnusable", subjectUnusable(
-		"relays cannot use the schema of {subjects}: their logs say why; register another version, or pin one in spec.schemaRegistry.versions"))
+		"relays cannot use the schema of {subjects}: their logs say why; "+
+			"register another version, or pin one in spec.schemaRegistry.versions"))
 	SubjectUnavailable = define("SubjectUnavailable", Row{
 		Dependency: Registry, Recovery: Outage,
 		Message: "some rows need a subject that is missing, forbidden or unusable: those events wait and others continue; " +
@@ -395,5 +442,6 @@ func subjectUnusable(message string) Row {
 	}
 }
 
-// PoolingStays ends each message of PoolingMismatch, because a repaired pooler is not enough.
+// PoolingStays is appended to each PoolingMismatch message, because fixing the pooler alone does
+// not make relays resume.
 const PoolingStays = "relays stay stopped until the URI changes or they restart"

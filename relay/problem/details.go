@@ -37,8 +37,8 @@ const (
 	DetailConstraint = "constraint"
 	// DetailClock: the broker refuses the timestamps of records.
 	DetailClock = "clock"
-	// DetailTwoClusters marks a BrokerFailed whose addresses lead to two Kafka clusters. A code of its
-	// own would look like no check at all to an earlier operator.
+	// DetailTwoClusters marks a BrokerFailed whose addresses lead to two Kafka clusters. It is not
+	// a code of its own, because an older operator would treat an unknown code as Unchecked.
 	DetailTwoClusters = "twoClusters"
 	// DetailDiskFull marks a DatabaseFailed whose cause is a full disk or a used-up quota.
 	DetailDiskFull = "diskFull"
@@ -75,8 +75,8 @@ func HeaderDetail(index int) string { return fmt.Sprint("header_", index) }
 // MaxSessions bounds the database sessions that one list of details names.
 const MaxSessions = 3
 
-// A detail is a plain name of at most 63 characters, so a session is written as pid_4711 or
-// pid_4711_role_admin.
+// plainRole matches the role names that fit into a detail such as pid_4711_role_admin. A detail is
+// an identifier of at most 63 characters.
 const plainRole = `[A-Za-z0-9_]{1,37}`
 
 var (

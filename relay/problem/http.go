@@ -14,27 +14,31 @@ const (
 	DetailNotHTTP         = "notHTTP"
 )
 
-// httpNetworkVariants are for a server that gives no response. section is its part of the spec.
+// httpNetworkVariants returns the messages for a server that gives no HTTP response. section is the
+// path of its settings, such as spec.schemaRegistry.
 func httpNetworkVariants(server, section string) []Variant {
 	return []Variant{
 		{DetailHTTPLookup, "the DNS lookup of " + server + " fails: its host is set in " + section + ".url"},
-		{DetailHTTPConnect, server + " does not answer at the TCP step: it is down, or not reachable at the address in " + section + ".url"},
+		{DetailHTTPConnect, server + " does not answer at the TCP step: " +
+			"it is down, or not reachable at the address in " + section + ".url"},
 		{DetailNotHTTP, server + " accepts connections, but its response is not HTTP/1: check the scheme and port in " + section + ".url"},
 	}
 }
 
-// httpTLSVariants are for a TLS handshake that either side has ended.
+// httpTLSVariants returns the messages for a TLS handshake that either side has aborted.
 func httpTLSVariants(server, section string) []Variant {
 	certificate := "the TLS certificate of " + server
 	return append(alertVariants(server, section),
 		Variant{DetailHTTPWithoutTLS, server + " does not answer with TLS: check the scheme and port in " + section + ".url"},
-		Variant{DetailHTTPUnknownCA, certificate + " is not signed by a CA that the relays trust: set its CA in " + section + ".tls.caFrom"},
+		Variant{DetailHTTPUnknownCA, certificate + " is not signed by a CA that the relays trust: " +
+			"set its CA in " + section + ".tls.caFrom"},
 		Variant{DetailHTTPOtherHost, certificate + " does not name the host in " + section + ".url: use one that it names, or reissue it"},
 		Variant{DetailHTTPCertificate, certificate + " is not valid, and has to be replaced on the server: the relays' logs say why"},
 	)
 }
 
-// collectorVariants cover all steps, because the collector has one code for them.
+// collectorVariants returns the messages for file, network and TLS errors of the collector, which
+// all share the code CollectorFailed.
 func collectorVariants() []Variant {
 	const server, section = "the collector", "spec.tracing.collector"
 	all := slices.Concat(fileVariants("{collectorObjects}"), httpNetworkVariants(server, section), httpTLSVariants(server, section))

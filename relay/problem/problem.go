@@ -17,8 +17,8 @@ import (
 	"slices"
 )
 
-// Problem is an error of a dependency, from the place that finds it to the report. Its text holds
-// no secret.
+// Problem is an error of a dependency, with the code and details that the status report shows. Its
+// text holds no secret.
 type Problem struct {
 	Code Code
 	// Details name the affected credential files, columns or sessions. Columns have their names in the
@@ -52,8 +52,8 @@ func (p *Problem) Same(other Problem) bool {
 	return p.Code == other.Code && slices.Equal(p.Details, other.Details)
 }
 
-// WithCode returns a problem whose text starts with its code, as the logs show those of broker,
-// registry and collector.
+// WithCode returns a problem whose error text starts with its code. Errors of the broker, the
+// registry and the collector are logged in this form.
 func WithCode(code Code, err error, details ...string) *Problem {
 	return &Problem{Code: code, Details: details, Err: err, showsCode: true}
 }

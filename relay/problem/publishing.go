@@ -13,14 +13,17 @@ var (
 		Dependency: Publishing,
 		Message:    "a shard has had no working owner for longer than a lease",
 		Meaning:    "A shard has had no working owner for longer than a lease.",
-		Action:     "End the session that holds the shard's advisory lock. If you use a pooler in session mode, have it reset sessions with DISCARD ALL.",
+		Action: "End the session that holds the shard's advisory lock. " +
+			"If you use a pooler in session mode, have it reset sessions with DISCARD ALL.",
 	})
 	RowsNotServed = define("RowsNotServed", Row{
 		Dependency: Publishing,
 		Message:    "events are due but are not being published",
-		Meaning: "An eligible row has been waiting for 30 s, or rows are waiting while a session [locks the journal](findings.md#a-locked-journal). " +
+		Meaning: "An eligible row has been waiting for 30 s, " +
+			"or rows are waiting while a session [locks the journal](findings.md#a-locked-journal). " +
 			"The message gives the likely cause, or identifies the session.",
-		Action: "If a session has locked the journal, end its transaction, unless its commit is [waiting for a standby](findings.md#a-missing-standby). " +
+		Action: "If a session has locked the journal, end its transaction, " +
+			"unless its commit is [waiting for a standby](findings.md#a-missing-standby). " +
 			"Otherwise run [`relayfleet schema check`](../operations/troubleshooting.md#4-check-the-table), which prints the fix.",
 	})
 	// TableUnusable has no Action, because the condition takes the reason of its cause.
@@ -35,7 +38,7 @@ var (
 // no row, because its message names them, and a report lists them among its refusing topics.
 var TopicUnavailable Code = "TopicUnavailable"
 
-// The problems of notifications, which cost only latency.
+// The problems of notifications. Relays fall back to polling, so only latency suffers.
 var (
 	NotHeard = define("NotHeard", Row{
 		Dependency: Notifications,
@@ -46,19 +49,21 @@ var (
 	})
 	NotAnnounced = define("NotAnnounced", Row{
 		Dependency: Notifications,
-		Message:    "new rows arrive without a notification on {channel}, so relays poll the table instead: create the trigger that notifies it, or correct spec.wakeUp.channel",
-		Meaning:    "New rows arrive without a notification.",
-		Action:     "Create the [trigger](../guides/tables.md#your-own-trigger), or correct `wakeUp.channel`.",
+		Message: "new rows arrive without a notification on {channel}, so relays poll the table instead: " +
+			"create the trigger that notifies it, or correct spec.wakeUp.channel",
+		Meaning: "New rows arrive without a notification.",
+		Action:  "Create the [trigger](../guides/tables.md#your-own-trigger), or correct `wakeUp.channel`.",
 	})
 )
 
-// The problems of the collector, which cost only spans.
+// The problems of the trace collector. Spans are lost, but events are still published.
 var (
 	CollectorLoginRefused = define("CollectorLoginRefused", Row{
 		Dependency: Collector,
-		Message:    "the collector refuses the relays' login, so spans are lost, although events are still published: check spec.tracing.collector.authentication and its Secret",
-		Meaning:    "The collector responds with 401 or 403.",
-		Action:     "Correct `tracing.collector.authentication` or its Secret, which the relays reload automatically.",
+		Message: "the collector refuses the relays' login, so spans are lost, although events are still published: " +
+			"check spec.tracing.collector.authentication and its Secret",
+		Meaning: "The collector responds with 401 or 403.",
+		Action:  "Correct `tracing.collector.authentication` or its Secret, which the relays reload automatically.",
 	})
 	CollectorFailed = define("CollectorFailed", Row{
 		Dependency: Collector,

@@ -74,7 +74,7 @@ const (
 	// problems do not stop claims.
 	Publishing    Dependency = "publishing"
 	Notifications Dependency = "notifications"
-	// Collector receives spans. Its problems cost only those.
+	// Collector is the receiver of trace spans. Its problems do not affect publishing.
 	Collector Dependency = "collector"
 )
 
@@ -174,14 +174,14 @@ func (c Code) Warning() (_ Row, isWarning bool) {
 	return Row{}, false
 }
 
-// MayEndByItself tells an outage, or a service that is still starting, from a mistake that is not
-// worth waiting for.
+// MayEndByItself reports whether the problem is worth waiting for, like an outage or a service that
+// is still starting.
 func (c Code) MayEndByItself() bool {
 	return slices.ContainsFunc(table, func(r Row) bool { return r.Code == c && (r.Recovery == Outage || r.IsAwaited) })
 }
 
-// HealthCodes lists the codes that a report can give as the state of a dependency. A reader takes
-// another one for Unchecked.
+// HealthCodes lists the codes that a report can give as the state of a dependency. Readers treat
+// any other code as Unchecked.
 func HealthCodes() []Code {
 	return append([]Code{OK, Unchecked}, codes(func(r Row) bool { return r.Recovery != "" })...)
 }

@@ -19,10 +19,12 @@ var (
 	StatementRefused = define("StatementRefused", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "PostgreSQL refuses a statement that relays need only for certain rows, retries, replays, retention or monitoring",
-		Meaning: "A statement that publishing does not depend on, such as one for retention, fails in a [trial run](findings.md#trials). The finding includes the server's error.",
+		Meaning: "A statement that publishing does not depend on, such as one for retention, fails in a [trial run](findings.md#trials). " +
+			"The finding includes the server's error.",
 	}, Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "PostgreSQL refuses a statement of the relays on table {affectedTable}, perhaps because of a trigger, a rule or a missing grant: " +
+		Message: "PostgreSQL refuses a statement of the relays on table {affectedTable}, " +
+			"perhaps because of a trigger, a rule or a missing grant: " +
 			"relayfleet schema check and the relays' log show the error",
 		Meaning: "PostgreSQL rejects a claim or a settle, in use or in a [trial run](findings.md#trials). " +
 			"Typical causes are a trigger, a rule or a function that the role may not execute. The finding includes the server's error.",
@@ -31,10 +33,12 @@ var (
 	StandbyMissing = define("StandbyMissing", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "commits are waiting for a synchronous standby",
-		Meaning: "Commits are waiting for a [synchronous standby](findings.md#a-missing-standby), but the relays' own commits are not affected.",
+		Meaning: "Commits are waiting for a [synchronous standby](findings.md#a-missing-standby), " +
+			"but the relays' own commits are not affected.",
 	}, Row{
 		Dependency: Database, Severity: Blocking, Recovery: Outage,
-		Message: "commits{ofSessions} wait for a synchronous standby of the database: bring the standby back, or remove it from synchronous_standby_names",
+		Message: "commits{ofSessions} wait for a synchronous standby of the database: " +
+			"bring the standby back, or remove it from synchronous_standby_names",
 		Meaning: "A relay's commit is waiting for a [synchronous standby](findings.md#a-missing-standby) that is down or not responding.",
 		Action: "Bring the standby back or remove it from `synchronous_standby_names`, and the relays resume on their own. " +
 			"Do not cancel the [waiting sessions](findings.md#a-missing-standby).",
@@ -48,7 +52,8 @@ var (
 	DefaultGrants = define("DefaultGrants", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "default privileges let roles other than the application's read or write it",
-		Meaning: "`ALTER DEFAULT PRIVILEGES` lets [another role](findings.md#default-grants) read or write the outbox, its partitions or the relays' own tables.",
+		Meaning: "`ALTER DEFAULT PRIVILEGES` lets [another role](findings.md#default-grants) read or write the outbox, " +
+			"its partitions or the relays' own tables.",
 	})
 	TableSubscribed = define("TableSubscribed", Row{
 		Dependency: Schema, Severity: Warning,
@@ -58,14 +63,17 @@ var (
 	})
 	ShardsLocked = define("ShardsLocked", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "a session that is not a relay holds shard locks, or a session has locked the journal, so events in those shards are not published",
-		Meaning: "A session other than a relay holds a shard's advisory lock, or some session has [locked the journal](findings.md#a-locked-journal). " +
+		Message: "a session that is not a relay holds shard locks, " +
+			"or a session has locked the journal, so events in those shards are not published",
+		Meaning: "A session other than a relay holds a shard's advisory lock, " +
+			"or some session has [locked the journal](findings.md#a-locked-journal). " +
 			"The finding identifies the session.",
 	})
 	SecondJournal = define("SecondJournal", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "there are two tables named relayfleet_journal, and relays use the one with the newest record for this outbox",
-		Meaning: "An outbox with ExactlyOnce has [two journals](findings.md#a-second-journal), one in its own schema and one in the schema `relayfleet`.",
+		Meaning: "An outbox with ExactlyOnce has [two journals](findings.md#a-second-journal), " +
+			"one in its own schema and one in the schema `relayfleet`.",
 	})
 	Unlogged = define("Unlogged", Row{
 		Dependency: Schema, Severity: Warning,
@@ -73,13 +81,15 @@ var (
 		Meaning: "The table or a partition is UNLOGGED, so a crash or a failover empties it.",
 	}, Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "the table relayfleet_journal is UNLOGGED, so a crash of the database would cause duplicates: run the ALTER TABLE ... SET LOGGED that relayfleet schema check prints",
+		Message: "the table relayfleet_journal is UNLOGGED, so a crash of the database would cause duplicates: " +
+			"run the ALTER TABLE ... SET LOGGED that relayfleet schema check prints",
 		Meaning: "`relayfleet_journal` is UNLOGGED, so a database crash would cause duplicates.",
 		Action:  "Make the journal a logged table with `ALTER TABLE ... SET LOGGED`.",
 	})
 	KeySubjectUnused = define("KeySubjectUnused", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "its keys are sent without a schema, although the schema registry has a subject for them; set spec.encoding.key to Avro or to Plain",
+		Message: "its keys are sent without a schema, although the schema registry has a subject for them; " +
+			"set spec.encoding.key to Avro or to Plain",
 		Meaning: "The schema registry has the subject `TOPIC-key`, but `encoding.key` is not set. " +
 			"Consumers may expect [Avro keys](../guides/from-debezium.md#converters), which also hash to different partitions. " +
 			"Set the field to Avro, or to Plain to keep the keys as they are. Only running relays report this.",
@@ -98,13 +108,15 @@ var (
 	SequenceReused = define("SequenceReused", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "its sequence is below the ids of published rows, so inserts will fail when it reaches them",
-		Meaning: "The sequence is below the ids of rows that are already published. Ordering by key still holds, but inserts will fail when the sequence reaches those ids.",
+		Meaning: "The sequence is below the ids of rows that are already published. " +
+			"Ordering by key still holds, but inserts will fail when the sequence reaches those ids.",
 	})
 	SequenceUnverified = define("SequenceUnverified", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "relays cannot verify that its ordering column increases with every insert",
 		Meaning: "Relays cannot verify that the ordering column increases with every insert, as ordering by key requires. " +
-			"The role lacks SELECT on the sequence, the column's default wraps the sequence in an expression, or the increment is above 1. " +
+			"The role lacks SELECT on the sequence, the column's default wraps the sequence in an expression, " +
+			"or the increment is above 1. " +
 			"In the first two cases, the relays' work may also grow with dead rows.",
 		Action: "Run `relayfleet schema apply --role` to grant SELECT on the sequence. `schema check` reports the other causes.",
 	})
@@ -128,18 +140,21 @@ var (
 		Dependency: Schema, Severity: Warning,
 		Message: "some waiting rows have no due time, or a zero timestamp as their publication time, so no relay picks them up",
 		Meaning: "Some of the newest 100 rows have a zero timestamp, such as the year 1, in `sent_at`, so relays treat them as published.",
-		InRows:  "Some waiting rows have a NULL due time, so they are never claimed. Run the UPDATE that the finding prints, and make `next_attempt_at` NOT NULL.",
+		InRows: "Some waiting rows have a NULL due time, so they are never claimed. " +
+			"Run the UPDATE that the finding prints, and make `next_attempt_at` NOT NULL.",
 	})
 	RowsVanish = define("RowsVanish", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "rows are deleted before a relay can claim them",
-		Meaning: "Rows are deleted before a relay can claim them, typically by a CDC outbox library that inserts and deletes in one transaction. " +
+		Meaning: "Rows are deleted before a relay can claim them, " +
+			"typically by a CDC outbox library that inserts and deletes in one transaction. " +
 			"It takes two checks to [detect this](findings.md#limits-of-the-checks).",
 	})
 	IndexMissing = define("IndexMissing", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "an index is missing, perhaps dropped by an ORM whose model does not declare it",
-		Meaning: "An index is missing, so a statement gets slower as the table grows. With ordering by key, claims can time out at 20,000 waiting rows, which stops publishing.",
+		Meaning: "An index is missing, so a statement gets slower as the table grows. " +
+			"With ordering by key, claims can time out at 20,000 waiting rows, which stops publishing.",
 	})
 	IndexInvalid = define("IndexInvalid", Row{
 		Dependency: Schema, Severity: Warning,
@@ -149,7 +164,8 @@ var (
 	IndexDifferent = define("IndexDifferent", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "an index is not defined the way that relays need it",
-		Meaning: "An index has the expected name, but different columns or a different predicate. An equivalent index under another name is fine.",
+		Meaning: "An index has the expected name, but different columns or a different predicate. " +
+			"An equivalent index under another name is fine.",
 	})
 	PlanUnsuitable = define("PlanUnsuitable", Row{
 		Dependency: Schema, Severity: Warning,
@@ -159,23 +175,28 @@ var (
 	OldSnapshot = define("OldSnapshot", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "an old transaction, a replication slot or a standby keeps VACUUM from removing dead rows",
-		Meaning: "A session, a prepared transaction, a replication slot or a standby with `hot_standby_feedback` has held back VACUUM for 100,000 " +
-			"transactions or five minutes. The finding identifies it without showing its query. Without `pg_read_all_stats`, the age is given only in transactions.",
+		Meaning: "A session, a prepared transaction, " +
+			"a replication slot or a standby with `hot_standby_feedback` has held back VACUUM for 100,000 " +
+			"transactions or five minutes. The finding identifies it without showing its query. " +
+			"Without `pg_read_all_stats`, the age is given only in transactions.",
 	})
 	AutovacuumSlow = define("AutovacuumSlow", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "autovacuum does not run often enough",
-		Meaning: "Autovacuum is off for the table, or its threshold is so high that dead rows slow down claims. Apply the [recommended settings](../guides/tables.md#autovacuum).",
+		Meaning: "Autovacuum is off for the table, or its threshold is so high that dead rows slow down claims. " +
+			"Apply the [recommended settings](../guides/tables.md#autovacuum).",
 	})
 	AuditTableMissing = define("AuditTableMissing", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "the audit table for replays is missing or not accessible, so FAILED events cannot be replayed; " +
 			"if an ORM drops it, use schema apply --own-schema",
-		Meaning: "FAILED events cannot be [replayed](../operations/failed-events.md), because `relayfleet_replay` is missing, the role lacks SELECT or INSERT on it, " +
+		Meaning: "FAILED events cannot be [replayed](../operations/failed-events.md), " +
+			"because `relayfleet_replay` is missing, the role lacks SELECT or INSERT on it, " +
 			"or row-level security restricts its access.",
 	}, Row{
 		Dependency: Replay, Recovery: NeedsUser,
-		Message: "schema {schema} has no table relayfleet_replay, which records what was replayed, or the relays' role lacks SELECT or INSERT on it: " +
+		Message: "schema {schema} has no table relayfleet_replay, " +
+			"which records what was replayed, or the relays' role lacks SELECT or INSERT on it: " +
 			"run relayfleet schema apply with --role, and the replay continues",
 		Meaning: "Stalled: the table `relayfleet_replay` or a grant on it is missing.",
 		Action:  "Run `relayfleet schema apply` with `--role`, and the replay continues.",
@@ -189,7 +210,8 @@ var (
 	UpdateTriggers = define("UpdateTriggers", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "row triggers fire whenever relays update a row",
-		Meaning: "Row-level triggers fire whenever relays update a row. INSERT triggers, statement triggers and triggers on columns that relays do not write are not reported.",
+		Meaning: "Row-level triggers fire whenever relays update a row. " +
+			"INSERT triggers, statement triggers and triggers on columns that relays do not write are not reported.",
 	})
 	ForeignKeys = define("ForeignKeys", Row{
 		Dependency: Schema, Severity: Warning,
@@ -217,7 +239,8 @@ var (
 		Dependency: Schema, Severity: Warning,
 		Message: "some columns that relays depend on allow NULL",
 		Meaning: "The event id column allows NULL, and relays reject a row without an event id.",
-		InRows:  "The finding also covers the status, the due time and the counters. A row without a status or due time is never claimed. A NULL counter starts at 0.",
+		InRows: "The finding also covers the status, the due time and the counters. " +
+			"A row without a status or due time is never claimed. A NULL counter starts at 0.",
 	})
 	LeaseUnchecked = define("LeaseUnchecked", Row{
 		Dependency: Schema, Severity: Warning,
@@ -237,7 +260,8 @@ var (
 	VirtualKey = define("VirtualKey", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "the key is a virtual generated column, which makes claims more expensive",
-		Meaning: "The key is a virtual generated column, so ordering by key has to index its expression. A STORED column makes claims cheaper.",
+		Meaning: "The key is a virtual generated column, so ordering by key has to index its expression. " +
+			"A STORED column makes claims cheaper.",
 	})
 	SearchPathWritable = define("SearchPathWritable", Row{
 		Dependency: Schema, Severity: Warning,
@@ -249,16 +273,19 @@ var (
 	})
 )
 
-// RelaysPoll is a suggestion of the schema check, so no report carries it.
+// RelaysPoll says that relays cannot use the wake-up trigger. It is only an Info finding, so no
+// report carries it.
 var RelaysPoll = define("RelaysPoll", Row{
 	Dependency: Schema, Severity: Info,
-	Meaning: "With `wakeUp.mode: Auto`, relays poll because they cannot use the [trigger](../guides/tables.md#notifications). The finding says why: " +
-		"the trigger is missing or disabled, `database.pooling` is Transaction, `max_prepared_transactions` is above 0, `synchronous_standby_names` is set, " +
+	Meaning: "With `wakeUp.mode: Auto`, relays poll because they cannot use the [trigger](../guides/tables.md#notifications). " +
+		"The finding says why: " +
+		"the trigger is missing or disabled, `database.pooling` is Transaction, " +
+		"`max_prepared_transactions` is above 0, `synchronous_standby_names` is set, " +
 		"relays connect through a Unix socket, the notification queue is filling up, or a writer's role has a `lock_timeout`.",
 })
 
-// VacuumTruncates is a suggestion too, so that a fleet on a table of an earlier version gets no
-// warning.
+// VacuumTruncates says that autovacuum may truncate a table. It is only an Info finding, so that a
+// table from an earlier version causes no warning.
 var VacuumTruncates = define("VacuumTruncates", Row{
 	Dependency: Schema, Severity: Info,
 	Meaning: "The table, a partition, `relayfleet_journal` or `relayfleet_crashes` lacks `vacuum_truncate = false`, " +

@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	// pageRows is how many keys a run holds at once.
+	// pageRows is how many primary keys a run holds in memory at once.
 	pageRows = 100_000
-	// batchRows keeps the row locks of one statement short.
+	// batchRows is the most rows that one statement changes, so that it holds its locks briefly.
 	batchRows = 500
 
 	firstWait = time.Second
@@ -31,7 +31,7 @@ const (
 
 	// pollInterval is the wait between two looks at rows that relays work on.
 	pollInterval = 250 * time.Millisecond
-	// maxFollow bounds how long a run follows its events, however steadily relays publish them.
+	// maxFollow limits the total wait for the outcomes of requeued events.
 	maxFollow = 30 * time.Second
 )
 
@@ -48,17 +48,17 @@ type Store interface {
 type Config struct {
 	Store  Store
 	Replay sqlstore.Replay
-	// Limit is how many rows at most, those of earlier runs included.
+	// Limit is the maximum number of rows to change, including those of earlier runs.
 	Limit         int64
 	RowsPerSecond int
 	// Execute makes the replay change rows. Without it, the replay only counts them.
 	Execute bool
-	// Check, if set, says why the table must not be changed.
+	// Check, if set, runs first and returns an error if the table must not be changed.
 	Check func(context.Context) error
 	// HeldFor is how long a run waits for selected rows that it cannot change, such as those that a
 	// relay has claimed.
 	HeldFor time.Duration
-	// QuietFor ends the wait for the outcomes of requeued events, if none has come for so long.
+	// QuietFor is how long a run waits for the next outcome of its requeued events.
 	QuietFor time.Duration
 	// OnRetry, if set, receives each error that UntilDone retries.
 	OnRetry func(error)
@@ -163,7 +163,8 @@ func (r *Run) replayPages(ctx context.Context, page []sqlstore.RowKey, left int6
 			return err
 		}
 		if moved == 0 && len(page) > 0 && time.Since(movedAt) >= r.HeldFor {
-			return errors.New("selected rows cannot be changed: check whether a trigger cancels the change, or a transaction or a relay holds them")
+			return errors.New("selected rows cannot be changed: " +
+				"check whether a trigger cancels the change, or a transaction or a relay holds them")
 		}
 	}
 	return nil
@@ -182,7 +183,11 @@ func (r *Run) followEvents(ctx context.Context) {
 		if outcome != last {
 			last, changedAt = outcome, time.Now()
 		}
-		if !r.Execute || outcome.Pending == 0 || time.Since(changedAt) >= r.QuietFor || time.Since(started) >= maxFollow || pause(ctx, pollInterval) != nil {
+		if !r.Execute || outcome.Pending == 0 {
+			return
+		}
+		hasWaitedEnough := time.Since(changedAt) >= r.QuietFor || time.Since(started) >= maxFollow
+		if hasWaitedEnough || pause(ctx, pollInterval) != nil {
 			return
 		}
 	}
@@ -213,8 +218,8 @@ func (r *Run) replayPage(ctx context.Context, page []sqlstore.RowKey) (moved int
 	return moved, nil
 }
 
-// recordStart includes earlier runs. Selected never falls: rows that stop matching count as
-// skipped.
+// recordStart initializes the progress, including the rows that earlier runs have done. Selected
+// never decreases: rows that no longer match count as skipped.
 func (r *Run) recordStart(done, remaining int64, page []sqlstore.RowKey) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -15,7 +15,8 @@ type Ownership struct {
 	Refusal
 	// CannotRecord says that the fleet is protected and cannot record its destination.
 	CannotRecord bool `json:"cannotRecord,omitempty"`
-	// Cluster and Disagreeing are absent in reports of earlier versions.
+	// Cluster is the Kafka cluster to which the relay may publish. Older relays omit it, and
+	// Disagreeing too.
 	Cluster Cluster `json:"cluster,omitzero"`
 	// Disagreeing has two answers while the brokers' addresses lead to two Kafka clusters.
 	Disagreeing *[2]BrokerAnswer `json:"disagreeing,omitempty"`
@@ -44,12 +45,13 @@ type Destination struct {
 	TopicTemplate string `json:"topicTemplate,omitempty"`
 }
 
-// Refusal is another fleet's record that keeps a fleet from the table. Relays, Jobs, the schema
-// check and the operator all word it with Cause and Advice, which need both fields.
+// Refusal explains why a fleet may not publish a table: another fleet has recorded a different
+// destination for it. Relays, Jobs, the schema check and the operator all build their messages with
+// Cause and Advice, which need both fields.
 type Refusal struct {
 	Refusing *Destination `json:"refusing,omitempty"`
-	// Own is what the refused fleet has instead. Its ClusterID is empty until the broker has named
-	// it. Earlier versions do not report Own.
+	// Own is the destination of the refused fleet. Its ClusterID is empty until the broker has
+	// named it. Earlier versions do not report Own.
 	Own *Destination `json:"own,omitempty"`
 }
 
@@ -73,7 +75,8 @@ func (r Refusal) Cause(table string) string {
 	}
 	difference := "the recorded Kafka cluster or topicFrom differs from this fleet's"
 	if len(recorded) > 0 {
-		difference = fmt.Sprintf("it was recorded with %s, but this fleet has %s", strings.Join(recorded, " and "), strings.Join(own, " and "))
+		difference = fmt.Sprintf("it was recorded with %s, but this fleet has %s",
+			strings.Join(recorded, " and "), strings.Join(own, " and "))
 	}
 	return fmt.Sprintf("table %s belongs to %s, and is protected for another destination: %s", table, owner, difference)
 }
@@ -92,8 +95,8 @@ func (d Destination) describeTopicFrom() string {
 	return describePart("topicFrom column", d.TopicColumn)
 }
 
-// Advice ends with the YAML that the field at path needs to replace the record. It warns a copy
-// first, because a copy that writes this YAML takes the events of its original.
+// Advice tells the user how to resolve the refusal, and ends with the YAML to set at path. It first
+// warns against doing that in a copy of a fleet, which would take the original's events.
 func (r Refusal) Advice(path string) string {
 	var fields []string
 	for _, field := range []struct{ format, value string }{

@@ -19,7 +19,7 @@ type ProvisionResult struct {
 type ProvisionFailure struct {
 	Step ProvisionStep `json:"step,omitempty"`
 	Code problem.Code  `json:"code,omitempty"`
-	// Details are those of Health.
+	// Details qualify Code, as in Health.Details.
 	Details []string `json:"details,omitempty"`
 	// Previous comes with the code DestinationProtected. It is the table or topic that
 	// destination.replaces must name.
@@ -42,7 +42,8 @@ type Created struct {
 	Publications []Publication `json:"publications,omitempty"`
 }
 
-// MaxPublications keeps a result within the 4,096 bytes of a termination message.
+// MaxPublications limits Created.Publications, so that a result fits into the 4,096 bytes of a
+// termination message.
 const MaxPublications = 3
 
 // Publication is a publication of logical replication, with what is about to be added to it. All
@@ -60,7 +61,8 @@ func (p Publication) Warning() string {
 	for _, table := range p.AlteredTables {
 		needed = append(needed, "the new columns of "+table)
 	}
-	return fmt.Sprintf("publication %s includes what is being created, so create it on every subscriber too, or replication stops there: %s",
+	return fmt.Sprintf("publication %s includes what is being created, "+
+		"so create it on every subscriber too, or replication stops there: %s",
 		p.Name, strings.Join(needed, ", "))
 }
 

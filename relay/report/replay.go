@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// MaxSample bounds Replay.Sample, MaxSampleBytes its ids together, as they are sent.
+	// MaxSample limits the number of ids in Replay.Sample, and MaxSampleBytes their size as JSON.
 	MaxSample      = 20
 	MaxSampleBytes = 2000
 )
@@ -21,7 +21,7 @@ type Replay struct {
 	// replay last looked.
 	FailedAgain *int64 `json:"failedAgain,omitempty"`
 	Pending     *int64 `json:"pending,omitempty"`
-	// Sample are ids of selected rows, the first ones.
+	// Sample has the ids of the first selected rows.
 	Sample []string `json:"sample,omitempty"`
 	// Waiting is the cause if the replay cannot proceed.
 	Waiting *Health `json:"waiting,omitempty"`
@@ -29,11 +29,11 @@ type Replay struct {
 	Done bool `json:"done,omitempty"`
 }
 
-// Sampled are the first ids that fit into Replay.Sample.
+// Sampled returns the first ids, as many as fit into Replay.Sample.
 func Sampled(ids []string) []string {
 	bytes := 0
 	for i, id := range ids {
-		sent, _ := json.Marshal(id) // A string can always be sent.
+		sent, _ := json.Marshal(id) // Encoding a string cannot fail.
 		bytes += len(sent)
 		if i == MaxSample || bytes > MaxSampleBytes {
 			return ids[:i]
@@ -42,7 +42,8 @@ func Sampled(ids []string) []string {
 	return ids
 }
 
-// EncodeReplay renders r as a termination message, which is cut after MaxBytes.
+// EncodeReplay renders r as a termination message. It fails above MaxBytes, where Kubernetes would
+// truncate the message.
 func EncodeReplay(r Replay) ([]byte, error) {
 	data, err := json.Marshal(r)
 	if err == nil && len(data) > MaxBytes {

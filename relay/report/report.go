@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// Version is the version of the format. A reader takes no other.
+	// Version is the version of the report format. Decode refuses any other.
 	Version = 1
 	// Path is where a relay serves its report.
 	Path = "/v1/report"
@@ -30,7 +30,7 @@ const (
 // Report is the current status of one relay.
 type Report struct {
 	Version int `json:"version"`
-	// Resource and Pod are UIDs, because pod addresses are reused.
+	// These identify the sender. Resource and Pod are UIDs, because pod IP addresses are reused.
 	Namespace string `json:"namespace"`
 	Resource  string `json:"resource"`
 	Pod       string `json:"pod"`
@@ -53,43 +53,44 @@ type Report struct {
 	// hexadecimal.
 	Table Health `json:"table"`
 
-	// Ownership is nil in the reports of versions that do not protect a destination.
+	// Ownership describes competing fleets and the recorded destination. Older relays omit it.
 	Ownership *Ownership `json:"ownership,omitempty"`
 
-	// SchemaRegistry is nil for a relay without one.
+	// SchemaRegistry is the registry's health, or nil if the relay uses none.
 	SchemaRegistry *Health `json:"schemaRegistry,omitempty"`
 
-	// RefusedCredentials has the credentials with which a relay that starts could not connect.
+	// RefusedCredentials lists the servers whose current credentials fail. The relay may keep
+	// working with earlier ones, but could not connect after a restart.
 	RefusedCredentials map[Credentials]Health `json:"refusedCredentials,omitempty"`
 	// NewConnections is set while the relay works on its open sessions with the database, and has
 	// lately failed to open another for a reason other than its credentials.
 	NewConnections *Health `json:"newConnections,omitempty"`
 
-	// Publishing is absent in reports of earlier versions.
+	// Publishing says whether the fleet makes progress. Older relays omit it.
 	Publishing Publishing `json:"publishing,omitzero"`
 
 	// Partitions is how many partitions the fleet's topic has; 0: unknown, or the
 	// fleet has no topic of its own.
 	Partitions int64 `json:"partitions,omitempty"`
-	// Backlog is nil until the first sample.
+	// Backlog is the latest sample of the table, or nil before the first.
 	Backlog *Backlog `json:"backlog,omitempty"`
 	// Limits names the capabilities that the table lacks.
 	Limits []string `json:"limits,omitempty"`
 	// Findings has at most MaxFindings warnings of the latest schema check.
 	Findings []problem.Code `json:"findings,omitempty"`
-	// Notifications is OK, NotHeard or NotAnnounced; empty: not asked for, or not
-	// known yet.
+	// Notifications is the state of LISTEN/NOTIFY: OK, NotHeard or NotAnnounced. It is empty if
+	// notifications are not configured, or their state is not known yet.
 	Notifications problem.Code `json:"notifications,omitempty"`
 	// Collector is OK or a problem of the export of spans; empty: no span has been exported yet.
 	Collector problem.Code `json:"collector,omitempty"`
 	// CollectorDetails name the step at which the export fails.
 	CollectorDetails []string `json:"collectorDetails,omitempty"`
-	// Replay is for the pods of an OutboxReplay alone, whose reports have nothing but
-	// identity and state beside it.
+	// Replay is the progress of an OutboxReplay. Only a replay's pod sets it, and that pod reports
+	// nothing else but its identity and state.
 	Replay *Replay `json:"replay,omitempty"`
 	// Rates are this relay's own; readers add those of several relays up.
 	Rates Rates `json:"rates"`
-	// Busy is nil in reports of earlier versions.
+	// Busy measures the relay's throughput under full load. Older relays omit it.
 	Busy *Busy `json:"busy,omitempty"`
 	// Latencies are this relay's own, of the last minute.
 	Latencies Latencies `json:"latencies"`
@@ -99,11 +100,11 @@ type Report struct {
 	RateLimitedMillis int64 `json:"rateLimitedMillis,omitempty"`
 	// ThrottledMillis is how long brokers have throttled the relay in the last minute.
 	ThrottledMillis int64 `json:"throttledMillis,omitempty"`
-	// RefusingTopics may be incomplete.
+	// RefusingTopics lists topics that currently refuse records. The list may be truncated.
 	RefusingTopics []RefusingTopic `json:"refusingTopics,omitempty"`
 }
 
-// The limits.
+// The values of Report.Limits. Each names a feature that the table lacks.
 const (
 	// LimitAttempts: attempts are not counted, so that they are never used up.
 	LimitAttempts = "attempts"
@@ -184,7 +185,8 @@ type Publishing struct {
 	Details    []string `json:"details,omitempty"`
 }
 
-// IsNotPublishing is false for OK, Unchecked and the codes of later versions.
+// IsNotPublishing reports whether the audit has found that the fleet does not publish. It is false
+// for a code that this version does not know.
 func (p Publishing) IsNotPublishing() bool {
 	return slices.Contains(problem.NotPublishingCodes(), p.Code)
 }
@@ -204,14 +206,14 @@ type RefusingTopic struct {
 	Name string `json:"name"`
 	// Code is TopicMissing, TopicForbidden, Unreachable or BrokerFailed.
 	Code problem.Code `json:"code"`
-	// RefusesTimestamps is the problem.DetailClock of a topic.
+	// RefusesTimestamps is set if the topic rejects the records' timestamps because of clock skew.
 	RefusesTimestamps bool `json:"refusesTimestamps,omitempty"`
-	// Partitions are the lowest of those that fail. They are left out if the whole topic does.
+	// Partitions lists the failing partitions with the lowest numbers. It is empty if all fail.
 	Partitions []int32 `json:"partitions,omitempty"`
 }
 
-// IsWrong tells a mistake in the rows that name the topic from an outage, or a mistake in the
-// fleet's settings.
+// IsWrong reports whether rows seem to name this topic by mistake: it is missing or forbidden, and
+// is not the fleet's own topic.
 func (t RefusingTopic) IsWrong(fleetTopic string) bool {
 	return t.Name != fleetTopic && (t.Code == problem.TopicMissing || t.Code == problem.TopicForbidden)
 }
@@ -230,12 +232,13 @@ type Backlog struct {
 	Cap                      int64   `json:"cap"`
 	// BlockedBy are ids of FAILED rows, and may be incomplete.
 	BlockedBy []string `json:"blockedBy,omitempty"`
-	// EstimatedRows is 0 without an estimate.
+	// EstimatedRows estimates Eligible plus Blocked once counting has stopped at Cap, or is 0.
 	EstimatedRows int64 `json:"estimatedRows,omitempty"`
-	// EventsInDoubt is the table's total since its journal was created. It is nil without delivery
-	// ExactlyOnce.
+	// EventsInDoubt counts the possible duplicates since the table's journal was created. It is nil
+	// without delivery ExactlyOnce.
 	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
-	// ArrivalsPerMinute includes rolled-back inserts. It is nil until there are two samples.
+	// ArrivalsPerMinute is the rate of inserts, including those that were rolled back. It is nil
+	// until there are two samples.
 	ArrivalsPerMinute *float64 `json:"arrivalsPerMinute,omitempty"`
 	// These are nil if unknown.
 	Inserted         *int64    `json:"inserted,omitempty"`
@@ -268,22 +271,31 @@ type Rates struct {
 // Add adds the counts of o.
 func (r Rates) Add(o Rates) Rates {
 	return Rates{
-		Published: r.Published + o.Published, Retried: r.Retried + o.Retried, Failed: r.Failed + o.Failed,
-		Released: r.Released + o.Released, Reclaimed: r.Reclaimed + o.Reclaimed, Stale: r.Stale + o.Stale,
-		MovedByConsumer: r.MovedByConsumer + o.MovedByConsumer, AlreadyMine: r.AlreadyMine + o.AlreadyMine, PoisonFailed: r.PoisonFailed + o.PoisonFailed,
-		Suspected: r.Suspected + o.Suspected,
-		Batches:   r.Batches + o.Batches, FullBatches: r.FullBatches + o.FullBatches, Hinted: r.Hinted + o.Hinted,
-		Overloads: r.Overloads + o.Overloads,
+		Published:       r.Published + o.Published,
+		Retried:         r.Retried + o.Retried,
+		Failed:          r.Failed + o.Failed,
+		Released:        r.Released + o.Released,
+		Reclaimed:       r.Reclaimed + o.Reclaimed,
+		Stale:           r.Stale + o.Stale,
+		MovedByConsumer: r.MovedByConsumer + o.MovedByConsumer,
+		AlreadyMine:     r.AlreadyMine + o.AlreadyMine,
+		PoisonFailed:    r.PoisonFailed + o.PoisonFailed,
+		Suspected:       r.Suspected + o.Suspected,
+		Batches:         r.Batches + o.Batches,
+		FullBatches:     r.FullBatches + o.FullBatches,
+		Hinted:          r.Hinted + o.Hinted,
+		Overloads:       r.Overloads + o.Overloads,
 	}
 }
 
-// Scaled extrapolates the total of number relays to n relays.
-func (r Rates) Scaled(n, number int64) Rates {
+// Scaled estimates the rates of a group of relays, given that r is the sum over sampledRelays
+// others. It multiplies each count by relays/sampledRelays.
+func (r Rates) Scaled(relays, sampledRelays int64) Rates {
 	for _, count := range []*int64{
 		&r.Published, &r.Retried, &r.Failed, &r.Released, &r.Reclaimed, &r.Stale, &r.MovedByConsumer, &r.AlreadyMine,
 		&r.PoisonFailed, &r.Suspected, &r.Batches, &r.FullBatches, &r.Hinted, &r.Overloads,
 	} {
-		*count = *count * n / number
+		*count = *count * relays / sampledRelays
 	}
 	return r
 }
@@ -316,7 +328,8 @@ func Encode(r Report) ([]byte, error) {
 	return data, nil
 }
 
-// Decode ignores unknown keys, so that an older operator can read a newer relay's report.
+// Decode parses a report. It ignores unknown keys, so that an older operator can read a newer
+// relay's report.
 func Decode(data []byte) (Report, error) {
 	var r Report
 	if len(data) > MaxBytes {

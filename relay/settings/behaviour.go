@@ -27,10 +27,11 @@ type Ordering struct {
 type OrderingMode string
 
 const (
-	// OrderNone: any order. The default.
+	// OrderNone publishes in any order. It is the default with claims in rows, or without a key
+	// column.
 	OrderNone OrderingMode = "None"
-	// OrderKey: an event is never first published before an earlier unresolved
-	// one of its key.
+	// OrderKey never publishes an event for the first time before an earlier unresolved event of
+	// its key.
 	OrderKey OrderingMode = "Key"
 )
 
@@ -38,9 +39,9 @@ const (
 type OnFailed string
 
 const (
-	// Halt blocks them until the FAILED event is repaired. The default.
+	// Halt blocks the key's later events until the FAILED event is repaired. The default.
 	Halt OnFailed = "Halt"
-	// Skip publishes them.
+	// Skip publishes the key's later events anyway.
 	Skip OnFailed = "Skip"
 )
 
@@ -65,13 +66,13 @@ type Retention struct {
 	Statuses []string `json:"statuses,omitempty"`
 }
 
-// RetentionPolicy is a kind of Retention.
+// RetentionPolicy says whether published rows are kept or deleted.
 type RetentionPolicy string
 
 const (
-	// RetentionKeep deletes nothing. The default.
+	// RetentionKeep deletes nothing. It is the default with claims in rows.
 	RetentionKeep RetentionPolicy = "Keep"
-	// RetentionDelete deletes published rows after the window.
+	// RetentionDelete deletes published rows after Retention.SentSeconds.
 	RetentionDelete RetentionPolicy = "Delete"
 )
 
@@ -85,7 +86,7 @@ type WakeUp struct {
 	Channel string `json:"channel,omitempty"`
 }
 
-// WakeUpMode is a kind of WakeUp.
+// WakeUpMode chooses between notifications and polling.
 type WakeUpMode string
 
 const (
@@ -108,10 +109,11 @@ func (s Settings) UsesWakeTrigger() bool {
 const MinLease = 5 * time.Second
 
 const (
-	// MinMargin is the least Margin.
+	// MinMargin is the lower bound of Margin.
 	MinMargin = time.Second
 	maxMargin = 5 * time.Second
 )
 
-// Margin is the end of a lease that is reserved for settling: a fifth, between 1 s and 5 s.
+// Margin returns the time at the end of a lease that is reserved for recording outcomes. It is a
+// fifth of the lease, but between 1 s and 5 s.
 func Margin(lease time.Duration) time.Duration { return min(max(lease/5, MinMargin), maxMargin) }

@@ -30,7 +30,8 @@ type Database struct {
 	// Default: Session.
 	Pooling Pooling `json:"pooling,omitempty"`
 
-	// url is never rendered. As a pointer, it is not printed with the struct either.
+	// url is the value of --database-url. It may hold a password, so it is never written to a file,
+	// and is a pointer so that printing the struct does not show it.
 	url *string
 }
 
@@ -236,8 +237,8 @@ type HTTPHeader struct {
 // MaxHTTPHeaders is the number of headers that one service may have.
 const MaxHTTPHeaders = 10
 
-// WithURL returns d with a connection URL from the command line. Unless TLS is set, the URL means
-// what it means to psql.
+// WithURL returns d with a connection URL from the command line. Unless d.TLS is set, the URL's own
+// TLS parameters apply, as in psql.
 func (d Database) WithURL(url string) Database {
 	d.url = &url
 	return d
@@ -263,5 +264,6 @@ func LooksLikeURI(text string) bool { return connectionString.MatchString(text) 
 
 // fileName refuses a URI, because the error of opening it as a file would show its password.
 func (p *problems) fileName(path, value string) {
-	p.check(!LooksLikeURI(value), path, "must be the path of a file, not a URI: write the value into a file, or give a database's URI with --database-url")
+	p.check(!LooksLikeURI(value), path,
+		"must be the path of a file, not a URI: write the value into a file, or give a database's URI with --database-url")
 }

@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// decode reads a file strictly. Its errors name keys and what to write, where the
-// decoder's name Go types. They quote no value, which could be a misplaced secret.
+// decode decodes a settings file, and refuses unknown keys. It rewords the decoder's errors to name
+// keys instead of Go types. They quote no value, which could be a misplaced secret.
 func decode(data []byte, target any) error {
 	err := yaml.UnmarshalStrict(data, target)
 	if err == nil {
@@ -46,7 +46,8 @@ var lineError = regexp.MustCompile(`line \d+: .*`)
 // SyntaxError rewords an error of the YAML parser, whose own text may quote values.
 func SyntaxError(err error) error {
 	lines := strings.Join(lineError.FindAllString(err.Error(), -1), "; ")
-	return errors.New("invalid YAML: " + cmp.Or(lines, "write UTF-8 text without a Markdown fence (```), and quote values that begin with {, *, ! or a dot"))
+	return errors.New("invalid YAML: " +
+		cmp.Or(lines, "write UTF-8 text without a Markdown fence (```), and quote values that begin with {, *, ! or a dot"))
 }
 
 // value reports the parts of a decoded YAML value that do not fit the type.

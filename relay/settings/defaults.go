@@ -11,8 +11,8 @@ const (
 	defaultMaxBytesInFlight  = 32 << 20
 	defaultOldestPercent     = 10
 	defaultSentSeconds       = 7 * 86400
-	// defaultShardBatchSize gives a sixth more events a second than 500. Twice as many give nothing
-	// more.
+	// defaultShardBatchSize is the default batch size with claims by shard. It gives about 17 %
+	// more throughput than 500, and 2000 gains nothing further.
 	defaultShardBatchSize = 1000
 )
 
@@ -24,7 +24,8 @@ func (s Settings) withDefaults() Settings {
 		setDefault(&s.Destination.Protect, new(true))
 	}
 	if topic, columns, _ := splitTemplate(s.TopicFrom.Template); len(columns) == 0 {
-		// Relays check and create the fleet's topic, and wait for it without using up attempts.
+		// A template without columns names one topic, so make that the fleet's topic. Relays then
+		// check and create it, and wait for it without using up attempts.
 		setDefault(&s.Topic, topic)
 	}
 	setDefault(&s.LeaseDurationSeconds, defaultLeaseSeconds)

@@ -30,10 +30,11 @@ type Replaced struct {
 	Table string `json:"table,omitempty"`
 }
 
-// IsProtected is Protect.
+// IsProtected reports whether Protect is set and true.
 func (d Destination) IsProtected() bool { return d.Protect != nil && *d.Protect }
 
-// EffectiveTopicFrom says where a row's own topic is, whether topicFrom or the mapping names it.
+// EffectiveTopicFrom returns the column or template that gives each row its topic, whether it is
+// set in topicFrom or in the mapping.
 func (s Settings) EffectiveTopicFrom() TopicFrom {
 	m := s.TableMapping()
 	if m.TopicTemplate != "" {
@@ -57,8 +58,8 @@ func (s Settings) withOperatorsDestination() (Settings, error) {
 	return s, nil
 }
 
-// maxClusterID is far above the 22 characters of an id that Kafka has generated. Other brokers
-// choose longer ones.
+// maxClusterID is the longest accepted cluster id. Kafka generates 22 characters, but other brokers
+// choose longer ids.
 const maxClusterID = 255
 
 func (p *problems) replaced(r Replaced) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Encoding gives keys and values the bytes that Kafka Connect's converters give them behind
-// Debezium's outbox event router.
+// Encoding serializes keys and values the way Kafka Connect's converters do with Debezium's outbox
+// event router.
 type Encoding struct {
 	// Key is Plain (StringConverter), JSON or JSONWithSchema (JsonConverter), or Avro (version 1 of
 	// the subject TOPIC-key, unless pinned). Changing it moves keys to other partitions. Default: like
@@ -42,29 +42,30 @@ const (
 	ValueAvroString           ValueEncoding = "AvroString"
 )
 
-// KeyEncodings returns all. KeyAvro needs a schema registry.
+// KeyEncodings returns all key encodings. KeyAvro needs a schema registry.
 func KeyEncodings() []KeyEncoding {
 	return []KeyEncoding{KeyPlain, KeyJSON, KeyJSONWithSchema, KeyAvro}
 }
 
-// ValueEncodings returns all but the unset one, which encodes documents if there is a schema
-// registry. ValueAvroString needs one.
+// ValueEncodings returns all named value encodings. ValueAvroString needs a schema registry. The
+// empty default, which uses the registered schema if there is a registry, is not in the list.
 func ValueEncodings() []ValueEncoding {
 	return []ValueEncoding{ValuePlain, ValueJSONString, ValueJSONStringWithSchema, ValueAvroString}
 }
 
-// The subjects of a topic's keys and values end so.
+// These suffixes turn a topic's name into the schema registry subjects of its keys and values.
 const (
 	KeySubjectSuffix   = "-key"
 	ValueSubjectSuffix = "-value"
 )
 
-// KeyVersion is the version of a key's subject. It never follows the latest, because the schema's
-// id is a part of each key.
+// KeyVersion returns the pinned version of a key subject, or 1. It never follows the latest
+// version, because the schema id is part of each key, and a new id would move keys to other
+// partitions.
 func (r SchemaRegistry) KeyVersion(subject string) int { return max(r.Versions[subject], 1) }
 
-// KeyFormat is equal for settings that give each key the same bytes. It is empty for keys that are
-// sent as they are stored.
+// KeyFormat returns a fingerprint of the key encoding, which is equal for settings that give each
+// key the same bytes. It is empty for keys that are sent as they are stored.
 func (s Settings) KeyFormat() string {
 	if s.Encoding.Key == KeyPlain {
 		return ""

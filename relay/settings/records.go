@@ -54,19 +54,21 @@ func (s SubjectStrategy) Subject(topic, recordName string) string {
 // AvroInput is the form of payloads whose subject has an Avro schema.
 type AvroInput string
 
-// The forms.
+// The forms of Avro input.
 const (
 	AvroFromJSON   AvroInput = "JSON"
 	AvroFromBinary AvroInput = "Binary"
 )
 
-// HasLogin says whether the registry can know who asks. Any header counts, because vendors have
-// their own for a key.
+// HasLogin reports whether requests to the registry carry credentials. Any custom header counts,
+// because vendors use their own headers for API keys.
 func (r SchemaRegistry) HasLogin() bool {
-	return r.Authentication != nil || len(r.Headers) > 0 || r.TLS != nil && r.TLS.CertificateFile != ""
+	hasClientCertificate := r.TLS != nil && r.TLS.CertificateFile != ""
+	return r.Authentication != nil || len(r.Headers) > 0 || hasClientCertificate
 }
 
-// RequiredSubjects are those that the settings name. A relay does not start without them.
+// RequiredSubjects returns the subjects that are pinned, or that follow from the fleet's topic or a
+// constant record name. A relay does not start without them.
 func (r SchemaRegistry) RequiredSubjects(fleetTopic string, encoding Encoding) []string {
 	subjects := slices.Collect(maps.Keys(r.Versions))
 	hasName := r.RecordNameFrom != nil && r.RecordNameFrom.Value != ""
@@ -77,7 +79,8 @@ func (r SchemaRegistry) RequiredSubjects(fleetTopic string, encoding Encoding) [
 	case encoding.Value == ValueAvroString && fleetTopic != "":
 		subjects = append(subjects, fleetTopic+ValueSubjectSuffix)
 	case encoding.Value != "":
-	case r.SubjectStrategy == SubjectByRecord && hasName, r.SubjectStrategy == SubjectByTopicRecord && hasName && fleetTopic != "":
+	case r.SubjectStrategy == SubjectByRecord && hasName,
+		r.SubjectStrategy == SubjectByTopicRecord && hasName && fleetTopic != "":
 		subjects = append(subjects, r.SubjectStrategy.Subject(fleetTopic, r.RecordNameFrom.Value))
 	case r.SubjectStrategy != SubjectByRecord && r.SubjectStrategy != SubjectByTopicRecord && fleetTopic != "":
 		subjects = append(subjects, r.SubjectStrategy.Subject(fleetTopic, ""))
@@ -86,12 +89,14 @@ func (r SchemaRegistry) RequiredSubjects(fleetTopic string, encoding Encoding) [
 	return slices.Compact(subjects)
 }
 
-// LacksPin is true if payloads are encoded Avro, and no version is pinned or a subject that the
-// settings name has none. Such payloads are framed with the latest version, whichever version wrote
-// them.
+// LacksPin reports whether payloads are binary Avro although no version is pinned, or a required
+// subject has none. Such payloads are framed with the latest version, whichever version wrote them.
 func (r SchemaRegistry) LacksPin(fleetTopic string) bool {
+	if r.AvroInput != AvroFromBinary {
+		return false
+	}
 	isUnpinned := func(subject string) bool { return r.Versions[subject] == 0 }
-	return r.AvroInput == AvroFromBinary && (len(r.Versions) == 0 || slices.ContainsFunc(r.RequiredSubjects(fleetTopic, Encoding{}), isUnpinned))
+	return len(r.Versions) == 0 || slices.ContainsFunc(r.RequiredSubjects(fleetTopic, Encoding{}), isUnpinned)
 }
 
 // CloudEvents has the attributes that a relay cannot take from a row by itself.
@@ -102,7 +107,8 @@ type CloudEvents struct {
 	TypeFrom ValueSource `json:"typeFrom"`
 }
 
-// ValueSource provides a text for each event: one of its fields.
+// ValueSource takes a string for each event from a column, a header or a constant. Exactly one
+// field is set.
 type ValueSource struct {
 	// Column is the column to read it from.
 	Column string `json:"column,omitempty"`
@@ -134,7 +140,7 @@ type Collector struct {
 	Headers []HTTPHeader `json:"headers,omitempty"`
 }
 
-// The roles of the columns that shape records.
+// The roles of the extra columns that encoders read (see TableMapping.EncoderColumns).
 const (
 	RoleRecordName   = "record_name"
 	RoleEventType    = "event_type"

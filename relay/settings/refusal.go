@@ -30,14 +30,14 @@ func Refused(data []byte) UnsupportedSettings {
 	}
 	r.Keys = unknownKeys(tree, func(below map[string]any) map[string]any { return below })
 	if len(r.Keys) == 0 {
-		// Unset keys fail only as a consequence.
+		// Report only keys that the file sets. The others are invalid only as a consequence.
 		r.Keys = slices.DeleteFunc(known.withDefaults().invalidKeys(), func(path string) bool { return !isSet(tree, path) })
 	}
 	return r
 }
 
-// unknownKeys tries each key alone and returns the deepest that do not decode. place wraps a
-// subtree into a whole file.
+// unknownKeys returns the paths of the deepest keys in tree that do not decode, by trying each key
+// alone. place nests a subtree under its parent keys, so that it forms a whole settings file.
 func unknownKeys(tree map[string]any, place func(map[string]any) map[string]any) (keys []string) {
 	for _, key := range slices.Sorted(maps.Keys(tree)) {
 		here := func(value any) map[string]any { return place(map[string]any{key: value}) }

@@ -23,34 +23,33 @@ type Replay struct {
 	Selection ReplaySelection `json:"selection"`
 	// Execute is false for a dry run.
 	Execute bool `json:"execute,omitempty"`
-	// Republish takes SENT rows in place of FAILED ones.
+	// Republish selects SENT rows instead of FAILED ones.
 	Republish bool `json:"republish,omitempty"`
 	// Discard moves the rows into the audit table instead of queueing them.
 	Discard bool `json:"discard,omitempty"`
-	// MarkFailed takes waiting rows in place of FAILED ones, and makes them FAILED. It needs
-	// Selection.Topics.
+	// MarkFailed selects waiting rows, and marks them as FAILED. It needs Selection.Topics.
 	MarkFailed bool `json:"markFailed,omitempty"`
 	// Reason and RequestedBy go into the audit table.
 	Reason      string `json:"reason"`
 	RequestedBy string `json:"requestedBy"`
-	// RowsPerSecond is a rate limit. 1 to 100000; unset: 500.
+	// RowsPerSecond limits the rate of changes, from 1 to 100000. The default is 500.
 	RowsPerSecond int `json:"rowsPerSecond,omitempty"`
 }
 
 // ReplaySelection selects the rows that match all of its set fields.
 type ReplaySelection struct {
-	// FailedBefore is by the database's clock; required.
+	// FailedBefore is the end of the time range, on the database's clock. It is required.
 	FailedBefore time.Time `json:"failedBefore"`
-	// IDs are primary keys and Keys are keys of events, as text; unset: all.
+	// IDs selects rows by primary key, and Keys by event key. An empty list selects all.
 	IDs  []string `json:"ids,omitempty"`
 	Keys []string `json:"keys,omitempty"`
 	// ErrorPattern is a LIKE pattern for the recorded error.
 	ErrorPattern string `json:"errorPattern,omitempty"`
-	// Limit is how many rows at most. 1 to 10000000; unset: 100000.
+	// Limit is the maximum number of rows, from 1 to 10000000. The default is 100000.
 	Limit int64 `json:"limit,omitempty"`
-	// Topics are the topics of events; unset: all.
+	// Topics selects events by topic. An empty list selects all.
 	Topics []string `json:"topics,omitempty"`
-	// Since is the start of the range of time that FailedBefore ends; unset: any time.
+	// Since is the start of the time range. Zero means no lower bound.
 	Since time.Time `json:"since,omitzero"`
 }
 
@@ -111,9 +110,11 @@ func (s Settings) RepublishLimit() string {
 	case retention.Policy != RetentionDelete:
 		return ""
 	case retention.SentSeconds == 0:
-		return "relays delete published rows of this table at once, so they cannot be published again: to keep rows, set retention.sentSeconds"
+		return "relays delete published rows of this table at once, so they cannot be published again: " +
+			"to keep rows, set retention.sentSeconds"
 	default:
-		return fmt.Sprintf("relays keep published rows for %d seconds (retention.sentSeconds), so older events cannot be published again", retention.SentSeconds)
+		return fmt.Sprintf("relays keep published rows for %d seconds (retention.sentSeconds), so older events cannot be published again",
+			retention.SentSeconds)
 	}
 }
 
@@ -164,11 +165,15 @@ func (r Replay) Validate() error {
 	var p problems
 	s := r.Selection
 	year := s.FailedBefore.Year()
-	p.check(!s.FailedBefore.IsZero() && year > 0 && year < 10000, "replay.selection.failedBefore", "is required: a time, such as 2026-12-01T10:00:00Z")
-	p.check(s.Since.IsZero() || s.Since.Year() > 0 && s.Since.Before(s.FailedBefore), "replay.selection.since", "must be before the end of the selection")
-	p.check(!slices.Contains(s.Topics, ""), "replay.selection.topics", "has an empty name: write the fleet's topic for events that name none")
+	p.check(!s.FailedBefore.IsZero() && year > 0 && year < 10000, "replay.selection.failedBefore",
+		"is required: a time, such as 2026-12-01T10:00:00Z")
+	isValidRange := s.Since.Year() > 0 && s.Since.Before(s.FailedBefore)
+	p.check(s.Since.IsZero() || isValidRange, "replay.selection.since", "must be before the end of the selection")
+	p.check(!slices.Contains(s.Topics, ""), "replay.selection.topics",
+		"has an empty name: write the fleet's topic for events that name none")
 	p.check(!r.MarkFailed || len(s.Topics) > 0, "replay.selection.topics", "is required with markFailed: name the wrong topic")
-	p.check(!r.MarkFailed || !r.Discard && !r.Republish, "replay.markFailed", "cannot be combined with discard or republish")
+	hasOtherAction := r.Discard || r.Republish
+	p.check(!r.MarkFailed || !hasOtherAction, "replay.markFailed", "cannot be combined with discard or republish")
 	between(&p, "replay.selection.limit", s.EffectiveLimit(), 1, 10_000_000)
 	between(&p, "replay.rowsPerSecond", r.EffectiveRate(), 1, 100_000)
 	p.check(!r.Discard || !r.Republish, "replay.discard", "cannot be combined with republish: only FAILED events can be discarded")

@@ -89,7 +89,7 @@ type Settings struct {
 	hash string
 }
 
-// TopicFrom says where a row's own topic is: one of its fields.
+// TopicFrom derives each row's topic from a column or a template. Only one of them may be set.
 type TopicFrom struct {
 	// Column is the column with the topic. Rows with NULL go to the default topic.
 	Column string `json:"column,omitempty"`
@@ -104,8 +104,8 @@ type Table struct {
 	Name   string `json:"name"`
 }
 
-// Retry says what happens after a refusal of the record itself. An event is
-// FAILED when attempts and age are both used up.
+// Retry configures the retries of an event whose record the broker refuses. An event is FAILED when
+// attempts and age are both used up.
 type Retry struct {
 	// MaxAttempts is the number of attempts after which an event can become FAILED, from 1 to 1000.
 	// Default: 10.
@@ -121,19 +121,19 @@ type Retry struct {
 	MaxAgeSeconds *int `json:"maxAgeSeconds,omitempty"`
 }
 
-// Lease is LeaseDurationSeconds.
+// Lease returns LeaseDurationSeconds as a duration.
 func (s Settings) Lease() time.Duration { return seconds(s.LeaseDurationSeconds) }
 
-// Backoff is BackoffSeconds.
+// Backoff returns BackoffSeconds as a duration.
 func (r Retry) Backoff() time.Duration { return seconds(r.BackoffSeconds) }
 
-// MaxBackoff is MaxBackoffSeconds.
+// MaxBackoff returns MaxBackoffSeconds as a duration.
 func (r Retry) MaxBackoff() time.Duration { return seconds(r.MaxBackoffSeconds) }
 
-// MaxClaimDuration is MaxClaimSeconds.
+// MaxClaimDuration returns MaxClaimSeconds as a duration.
 func (s Settings) MaxClaimDuration() time.Duration { return seconds(s.MaxClaimSeconds) }
 
-// MaxAge is MaxAgeSeconds.
+// MaxAge returns MaxAgeSeconds, or its default, as a duration.
 func (r Retry) MaxAge() time.Duration {
 	if r.MaxAgeSeconds == nil {
 		return seconds(defaultMaxAgeSeconds)
@@ -153,7 +153,7 @@ func Load(path string) (Settings, error) {
 	return Parse(data)
 }
 
-// Parse is Load for a file's content.
+// Parse decodes, defaults and validates the content of a settings file.
 func Parse(data []byte) (Settings, error) { return ParseWith(data, Overrides{}) }
 
 // Render writes s as a file that Parse reads, with only the keys that are set.
@@ -167,7 +167,7 @@ func Render(s Settings) ([]byte, error) {
 	return data, nil
 }
 
-// Hash tells rendered settings apart: the first digits of a digest of the file.
+// Hash identifies the content of a settings file by the first ten hex digits of its SHA-256.
 func Hash(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data))[:10] }
 
 // Hash is the Hash of the file that s was parsed from.

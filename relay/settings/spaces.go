@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// maxLinesTried bounds the work: the text is parsed once for each.
+	// maxLinesTried limits the lines that CheckSpaces tests, because it parses the file for each.
 	maxLinesTried = 200
 	maxLinesNamed = 10
 )
 
-// CheckSpaces names the lines of a YAML document in which a tab, a no-break space or the like does
-// not act as the space that it looks like. It allows them in comments, in quotes and between the
-// words of a value.
+// CheckSpaces returns an error for each line of a YAML document in which a tab, a no-break space or
+// the like parses differently from a plain space. It allows them in comments, in quotes and between
+// the words of a value.
 func CheckSpaces(data []byte) error {
 	written, plain := string(data), strings.Map(plainSpace, string(data))
 	if !strings.ContainsFunc(written, isOddSpace) {
@@ -29,13 +29,18 @@ func CheckSpaces(data []byte) error {
 	if got == want {
 		return nil
 	}
-	// The author may need the character, as after a colon within a value. Indentation never needs it.
+	// If plain spaces would break a valid document, a special space may be intended, as after a
+	// colon within a value. Then report only those in indentation, where they are never intended.
 	onlyIndentation := parses && !plainParses
 	var found []error
 	plainLines, tried := strings.Split(plain, "\n"), 0
 	for i, line := range strings.Split(written, "\n") {
 		odd := strings.IndexFunc(line, isOddSpace)
-		if odd < 0 || onlyIndentation && strings.TrimSpace(line[:odd]) != "" {
+		if odd < 0 {
+			continue
+		}
+		isInIndentation := strings.TrimSpace(line[:odd]) == ""
+		if onlyIndentation && !isInIndentation {
 			continue
 		}
 		tried++
@@ -51,7 +56,8 @@ func CheckSpaces(data []byte) error {
 	return errors.Join(found...)
 }
 
-// meaning is the document as JSON with plain spaces in its texts, or the parser's error.
+// meaning returns a form in which two YAML documents can be compared: JSON with all special spaces
+// replaced by plain ones, or the parser's error.
 func meaning(document string) (text string, parses bool) {
 	data, err := yaml.YAMLToJSON([]byte(document))
 	if err != nil {
@@ -63,7 +69,10 @@ func meaning(document string) (text string, parses bool) {
 const zeroWidthSpace = '\u200b'
 
 func isOddSpace(r rune) bool {
-	return r == '\t' || r == zeroWidthSpace || r != ' ' && unicode.Is(unicode.Zs, r)
+	if r == ' ' {
+		return false
+	}
+	return r == '\t' || r == zeroWidthSpace || unicode.Is(unicode.Zs, r)
 }
 
 func plainSpace(r rune) rune {

@@ -12,7 +12,7 @@ type TableMapping struct {
 	ID string
 	// EventID is the identity of the event: the same in every attempt.
 	EventID string
-	// Sequence rises with every insert; empty: ID is used.
+	// Sequence is a number that increases with every insert. If it is empty, ID is used.
 	Sequence string
 	// PartitionKey is the column by which the table is partitioned.
 	PartitionKey string
@@ -147,8 +147,7 @@ func (m TableMapping) Order() string {
 	return m.ID
 }
 
-// Counter is the column that counts how often a row was claimed: attempts, or
-// else the generation. Empty: nothing counts.
+// Counter returns the column that counts a row's claims: Attempts, or else Generation, or "".
 func (m TableMapping) Counter() string {
 	if m.Attempts != "" {
 		return m.Attempts
@@ -195,7 +194,7 @@ func (m TableMapping) MappedColumns() (mapped []MappedColumn) {
 // TopicPart is a piece of a topic: text, or the value of a column.
 type TopicPart struct{ Text, Column string }
 
-// TopicParts takes TopicTemplate apart; nil without one.
+// TopicParts splits TopicTemplate into literal text and columns. It is nil without a template.
 func (m TableMapping) TopicParts() []TopicPart {
 	var parts []TopicPart
 	for rest := m.TopicTemplate; rest != ""; {
@@ -218,10 +217,11 @@ const Shards = 32
 
 // ByShard says whether relays claim shards instead of rows: the table has no status column.
 func (m Mapping) ByShard() bool {
-	return m.Preset == PresetQueue || m.Columns.Status != nil && *m.Columns.Status == ""
+	omitsStatus := m.Columns.Status != nil && *m.Columns.Status == ""
+	return m.Preset == PresetQueue || omitsStatus
 }
 
-// ByShard is Mapping.ByShard.
+// ByShard reports whether relays claim shards instead of rows: the table has no status column.
 func (m TableMapping) ByShard() bool { return m.Status == "" }
 
 // RecordsFailed says whether the table can mark an event as FAILED.
@@ -237,12 +237,13 @@ func (m TableMapping) withoutClaims() TableMapping {
 
 const useRows = "use a preset with a status column, such as Relayfleet"
 
-// shards checks what a table without a status column excludes.
+// shards refuses the settings that do not work with claims by shard.
 func (p *problems) shards(s Settings, m TableMapping) {
 	p.check(s.Database.Pooling != PoolingTransaction, "database.pooling",
 		"Transaction cannot hold the session locks of claims by shard: connect directly or through a pooler in session mode, or "+useRows)
 	p.check(m.Status == "", "mapping.columns.status", "is not used with preset Queue: remove it, or "+useRows)
-	p.check(s.Mapping.hasRisingColumn(), "mapping.columns.sequence", "is required: claims by shard need a number that rises with every insert")
+	p.check(s.Mapping.hasRisingColumn(), "mapping.columns.sequence",
+		"is required: claims by shard need a number that rises with every insert")
 }
 
 func (p *problems) noClaimColumns(m TableMapping) {

@@ -44,7 +44,8 @@ func (s Settings) validate() error {
 	return errors.Join(p...)
 }
 
-// withKnownPreset keeps an unknown preset from causing a further error for each column.
+// withKnownPreset replaces an unknown preset with a valid one, so that validation does not report a
+// further error for each column.
 func (s Settings) withKnownPreset() Settings {
 	if _, known := presets[s.Mapping.Preset]; !known {
 		s.Mapping.Preset = PresetRelayfleet
@@ -74,7 +75,7 @@ func (p *problems) identifier(path, value string) {
 	p.name(path, value)
 }
 
-// name is an identifier, or a value of a column, or empty.
+// name checks that an optional name or status value fits PostgreSQL's limits for identifiers.
 func (p *problems) name(path, value string) {
 	p.check(len(value) <= maxIdentifier, path, "must be at most %d bytes long", maxIdentifier)
 	p.check(!strings.ContainsRune(value, 0), path, "must not contain a NUL byte")
@@ -83,7 +84,7 @@ func (p *problems) name(path, value string) {
 // maxTopic is Kafka's limit for a topic's name.
 const maxTopic = 249
 
-// topic holds Kafka's own rules for a name.
+// topic checks a topic's name against Kafka's rules.
 func (p *problems) topic(path, value string) {
 	p.check(value != "", path, "is required")
 	p.check(len(value) <= maxTopic, path, "must be at most %d characters long", maxTopic)
@@ -93,7 +94,9 @@ func (p *problems) topic(path, value string) {
 
 func (p *problems) topicCharacters(path, value string) {
 	legal := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r)
+		isLower := r >= 'a' && r <= 'z'
+		isUpper := r >= 'A' && r <= 'Z'
+		return isLower || isUpper || strings.ContainsRune("0123456789._-", r)
 	}
 	p.check(!strings.ContainsFunc(value, func(r rune) bool { return !legal(r) }), path,
 		"may contain only letters, digits, '.', '_' and '-'")
@@ -103,7 +106,8 @@ func (p *problems) servers(path string, servers []string) {
 	p.check(len(servers) > 0, path, "is required: at least one host:port")
 	p.check(len(servers) <= 20, path, "must have at most 20 entries")
 	for i, address := range servers {
-		p.check(len(address) <= maxServer && server.MatchString(address), fmt.Sprintf("%s[%d]", path, i), "must be host:port, not %q", address)
+		p.check(len(address) <= maxServer && server.MatchString(address), fmt.Sprintf("%s[%d]", path, i),
+			"must be host:port, not %q", address)
 	}
 }
 
@@ -112,7 +116,7 @@ func (p *problems) servers(path string, servers []string) {
 var server = regexp.MustCompile(`^([a-zA-Z0-9]([a-zA-Z0-9._-]*[a-zA-Z0-9])?|[[][0-9a-fA-F:.]+[]]):` +
 	`([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$`)
 
-// maxServer is a host name of 255 characters and its port.
+// maxServer is the longest broker address: a host name of 255 characters and its port.
 const maxServer = 261
 
 func (p *problems) rateLimit(s Settings) {
@@ -121,7 +125,8 @@ func (p *problems) rateLimit(s Settings) {
 	}
 	between(p, "maxEventsPerSecond", s.MaxEventsPerSecond, 1, 10_000_000)
 	p.check(s.Database.Pooling != PoolingTransaction, "maxEventsPerSecond",
-		"relays share the rate limit through session locks, which database.pooling Transaction cannot hold: connect directly or through a pooler in session mode")
+		"relays share the rate limit through session locks, which database.pooling Transaction cannot hold: "+
+			"connect directly or through a pooler in session mode")
 }
 
 func (p *problems) retry(r Retry) {
@@ -159,13 +164,15 @@ func (p *problems) behaviour(s Settings, m TableMapping) {
 	oneOf(p, "wakeUp.mode", s.WakeUp.Mode, WakeUpAuto, WakeUpPoll, WakeUpNotify)
 	if s.WakeUp.Mode == WakeUpNotify {
 		p.identifier("wakeUp.channel", s.WakeUp.Channel)
-		p.check(s.Database.Pooling != PoolingTransaction, "wakeUp.mode", "Notify contradicts database.pooling Transaction: such a pooler does not forward notifications")
+		p.check(s.Database.Pooling != PoolingTransaction, "wakeUp.mode",
+			"Notify contradicts database.pooling Transaction: such a pooler does not forward notifications")
 	} else {
 		p.check(s.WakeUp.Channel == "", "wakeUp.channel", "is only for wakeUp.mode Notify")
 	}
 }
 
-// hasRisingColumn is false for the random IDs of Token and Debezium, unless a sequence is mapped.
+// hasRisingColumn reports whether a mapped column increases with every insert. The presets Token
+// and Debezium have random ids, so they need a sequence column.
 func (m Mapping) hasRisingColumn() bool {
 	sequence := m.Columns.Sequence
 	switch m.Preset {
@@ -218,9 +225,11 @@ func (p *problems) features(m TableMapping, byKey, byPriority bool, deleted []st
 		p.check(len(deleted) == 0, "retention.statuses", "are not used with claims by shard: remove them")
 		return
 	}
-	p.check(!byKey || !byPriority, "priority.enabled", "contradicts ordering.mode Key: an urgent event would overtake earlier ones of its key")
+	p.check(!byKey || !byPriority, "priority.enabled",
+		"contradicts ordering.mode Key: an urgent event would overtake earlier ones of its key")
 	p.check(!byPriority || m.Priority != "", "priority.enabled", "needs a column: map mapping.columns.priority")
 	for _, status := range []string{m.Ready, m.InProgress, m.Failed} {
-		p.check(status == "" || !slices.Contains(deleted, status), "retention.statuses", "rows with status %q are not done and must not be deleted", status)
+		p.check(status == "" || !slices.Contains(deleted, status), "retention.statuses",
+			"rows with status %q are not done and must not be deleted", status)
 	}
 }

@@ -38,15 +38,17 @@ func (p *problems) transportSecurity(s Settings) {
 
 func (p *problems) unusedCA(path string, t TLS) {
 	p.check(t.Mode != TLSDisable || t.CAFile == "", path, "certificates are not used with mode Disable")
-	p.check(t.Mode != TLSRequire || t.CAFile == "", path, "caFile is not used with mode Require: write VerifyFull or VerifyCA, or leave it out")
+	p.check(t.Mode != TLSRequire || t.CAFile == "", path,
+		"caFile is not used with mode Require: write VerifyFull or VerifyCA, or leave it out")
 }
 
 func (p *problems) database(d Database) {
 	switch {
-	case d.url != nil: // It has replaced the other forms, and is checked at the first connection.
+	case d.url != nil: // --database-url replaces the other keys, and is checked when connecting.
 	case d.Host+d.Name+d.Username+d.UsernameFile+d.PasswordFile == "" && d.Port == 0:
 		p.check(d.URIFile != "", "database.uriFile",
-			"is required: the path of a file with a connection URI; or write host, name, usernameFile and passwordFile; or give --database-url")
+			"is required: the path of a file with a connection URI; "+
+				"or write host, name, usernameFile and passwordFile; or give --database-url")
 	case d.URIFile != "":
 		p.check(false, "database.uriFile", "excludes host, port, name, usernameFile and passwordFile: write one form")
 	default:
@@ -131,16 +133,20 @@ func (p *problems) authentication(a *Authentication) {
 }
 
 func (p *problems) bearer(path string, a *Authentication) {
-	p.check(a.OAuth != nil || a.TokenFile != "" || a.Identity != nil, path+".oauth", "is required with OAUTHBEARER, unless tokenFile or identity is set")
+	p.check(a.OAuth != nil || a.TokenFile != "" || a.Identity != nil, path+".oauth",
+		"is required with OAUTHBEARER, unless tokenFile or identity is set")
 	p.check(a.Username == "" && a.UsernameFile == "" && a.PasswordFile == "", path, "OAUTHBEARER takes no username and no passwordFile")
 	if a.OAuth != nil {
 		p.check(a.TokenFile == "", path, "write only one of oauth and tokenFile")
 		p.oauth(path+".oauth", *a.OAuth)
 	}
-	p.check(a.Identity == nil || a.OAuth == nil && a.TokenFile == "", path, "write only one of identity, oauth and tokenFile")
+	hasOtherTokenSource := a.OAuth != nil || a.TokenFile != ""
+	p.check(a.Identity == nil || !hasOtherTokenSource, path, "write only one of identity, oauth and tokenFile")
 	for _, name := range slices.Sorted(maps.Keys(a.Extensions)) {
-		p.check(extensionName.MatchString(name) && name != "auth", path+".extensions", "the name %q must have only letters and must not be auth", name)
-		p.check(extensionValue.MatchString(a.Extensions[name]), path+".extensions", "the value of %q must be printable ASCII and not empty", name)
+		p.check(extensionName.MatchString(name) && name != "auth", path+".extensions",
+			"the name %q must have only letters and must not be auth", name)
+		p.check(extensionValue.MatchString(a.Extensions[name]), path+".extensions",
+			"the value of %q must be printable ASCII and not empty", name)
 	}
 }
 
@@ -156,18 +162,21 @@ func (p *problems) oauth(path string, o OAuth) {
 
 func isTokenEndpoint(address string) bool {
 	u, err := url.Parse(address)
-	if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" {
+	if err != nil {
 		return false
 	}
-	return u.Scheme == "https" || u.Scheme == "http" && isLoopback(u.Hostname())
+	if u.Host == "" || u.User != nil || u.Fragment != "" {
+		return false
+	}
+	return u.Scheme == "https" || (u.Scheme == "http" && isLoopback(u.Hostname()))
 }
 
 func isLoopback(host string) bool {
 	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	return host == "localhost" || (ip != nil && ip.IsLoopback())
 }
 
-// oneOf is for values with a default: an empty one is as wrong as any other.
+// oneOf checks that value is one of allowed. Defaults are already set, so it refuses "" too.
 func oneOf[T ~string](p *problems, path string, value T, allowed ...T) {
 	words := make([]string, len(allowed))
 	for i, a := range allowed {

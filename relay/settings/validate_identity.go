@@ -8,7 +8,8 @@ var (
 	azureID       = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
 	googleAccount = regexp.MustCompile(`^[a-z0-9-]+@[a-z0-9.-]+[.]gserviceaccount[.]com$`)
 	gkeProvider   = regexp.MustCompile(`^identitynamespace:[a-z0-9.-]+[.]svc[.]id[.]goog:https://[a-zA-Z0-9./_:-]+$`)
-	poolProvider  = regexp.MustCompile(`^//iam[.]googleapis[.]com/projects/[0-9]+/locations/global/workloadIdentityPools/[a-z0-9-]+/providers/[a-z0-9-]+$`)
+	poolProvider  = regexp.MustCompile(`^//iam[.]googleapis[.]com/projects/[0-9]+/locations/global/` +
+		`workloadIdentityPools/[a-z0-9-]+/providers/[a-z0-9-]+$`)
 	cloudEndpoint = regexp.MustCompile(`^https://[a-zA-Z0-9.-]+(:[0-9]+)?/?$`)
 )
 
@@ -23,11 +24,12 @@ func (p *problems) databaseIdentity(i Identity, t TLS) {
 	p.check(i.Azure == nil || t.Mode == TLSVerifyFull, path+".azure", needsVerifiedServer)
 	// Cloud SQL's default certificate does not name the server's address, but its CA signs for this
 	// one instance.
-	p.check(i.Google == nil || t.Mode == TLSVerifyFull || t.Mode == TLSVerifyCA && t.CAFile != "", path+".google",
+	trustsOnlyOwnCA := t.Mode == TLSVerifyCA && t.CAFile != ""
+	p.check(i.Google == nil || t.Mode == TLSVerifyFull || trustsOnlyOwnCA, path+".google",
 		needsVerifiedServer+", or VerifyCA with the instance's own CA")
 }
 
-// kafkaIdentity leaves a missing TLS to transportSecurity.
+// kafkaIdentity checks a cloud identity for Kafka. transportSecurity checks that TLS is on.
 func (p *problems) kafkaIdentity(i Identity, t *TLS) {
 	const path = "kafka.authentication.identity"
 	p.identity(path, i)
@@ -62,9 +64,11 @@ func (p *problems) azure(path string, a AzureIdentity) {
 }
 
 func (p *problems) google(path string, g GoogleIdentity) {
-	p.check(googleAccount.MatchString(g.ServiceAccount), path+".serviceAccount", "must be the address of a service account, such as relay@shop.iam.gserviceaccount.com")
+	p.check(googleAccount.MatchString(g.ServiceAccount), path+".serviceAccount",
+		"must be the address of a service account, such as relay@shop.iam.gserviceaccount.com")
 	p.check(gkeProvider.MatchString(g.Provider) || poolProvider.MatchString(g.Provider), path+".provider",
-		"must be identitynamespace:PROJECT.svc.id.goog:ISSUER for GKE, or //iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME")
+		"must be identitynamespace:PROJECT.svc.id.goog:ISSUER for GKE, "+
+			"or //iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME")
 	p.cloudEndpoint(path+".stsEndpoint", g.STSEndpoint)
 	p.cloudEndpoint(path+".iamEndpoint", g.IAMEndpoint)
 	p.workloadToken(path+".tokenFile", g.TokenFile)

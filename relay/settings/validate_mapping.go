@@ -73,7 +73,8 @@ func (p *problems) tableMapping(m TableMapping) {
 	}
 	p.fieldRules("mapping.columns", m.columns(Columns{}), "a column that relays write cannot have a second role")
 	for _, f := range m.columns(Columns{}) {
-		p.check(f.rules&exclusive == 0 || *f.value == "" || *f.value != m.Filter.Column, "mapping.filter.column",
+		isWrittenByRelays := f.rules&exclusive != 0 && *f.value != ""
+		p.check(!isWrittenByRelays || *f.value != m.Filter.Column, "mapping.filter.column",
 			"%q is also columns.%s: relays cannot select rows by a column that they write", *f.value, f.key)
 	}
 }
@@ -93,7 +94,9 @@ func (p *problems) fieldRules(path string, fields []mappedField, why string) {
 			continue
 		}
 		for j, other := range fields {
-			if other.rules&identifying != 0 || other.rules&exclusive != 0 && j < i {
+			isIdentifying := other.rules&identifying != 0
+			isEarlierExclusive := other.rules&exclusive != 0 && j < i // Each pair is reported once.
+			if isIdentifying || isEarlierExclusive {
 				p.check(*f.value != *other.value, path, "%s and %s are both %q: %s", other.key, f.key, *f.value, why)
 			}
 		}
@@ -113,11 +116,13 @@ func (p *problems) topics(s Settings) {
 	if from.Template != "" {
 		p.template("topicFrom.template", from.Template)
 	}
-	named := from.Template != "" || from.Column == "" && s.Mapping.Preset == PresetDebezium
-	p.check(s.Topic != "" || named, "topic", "is required: it receives the events that have no topic of their own")
+	usesPresetTemplate := from.Column == "" && s.Mapping.Preset == PresetDebezium
+	everyRowHasTopic := from.Template != "" || usesPresetTemplate
+	p.check(s.Topic != "" || everyRowHasTopic, "topic", "is required: it receives the events that have no topic of their own")
 }
 
-// template is text of a topic's characters and {column}.
+// template checks a topic template, which may have legal topic characters and {column}
+// placeholders.
 func (p *problems) template(path, value string) {
 	fixed, columns, ok := splitTemplate(value)
 	p.check(ok, path, "must have each column in braces, as in orders.{region}, not %q", value)

@@ -17,17 +17,21 @@ var (
 	headerName     = regexp.MustCompile(`^[-A-Za-z0-9_.]{1,100}$`)
 	reservedHeader = regexp.MustCompile(`^(?i:accept|connection|content-.*|host|transfer-encoding)$`)
 	headerValue    = regexp.MustCompile(`^[ -~]{0,1000}$`)
-	eventSource    = regexp.MustCompile(`^([a-zA-Z][a-zA-Z0-9+.-]*:|[-a-zA-Z0-9._~!$&()*+,;=@]*(/|$))([-a-zA-Z0-9._~!$&()*+,;=@:/?#]|%[0-9a-fA-F]{2})*$`)
+	eventSource    = regexp.MustCompile(`^([a-zA-Z][a-zA-Z0-9+.-]*:|[-a-zA-Z0-9._~!$&()*+,;=@]*(/|$))` +
+		`([-a-zA-Z0-9._~!$&()*+,;=@:/?#]|%[0-9a-fA-F]{2})*$`)
 )
 
 func (p *problems) records(s Settings) {
 	if s.SchemaRegistry != nil {
 		p.schemaRegistry(*s.SchemaRegistry)
-		p.check(s.Version == Version || s.SchemaRegistry.AvroInput != AvroFromBinary || len(s.SchemaRegistry.Versions) > 0, "schemaRegistry.versions",
-			"is required with avroInput Binary: encoded Avro does not say which version wrote it, so pin the version that the application writes")
+		needsPin := s.Version != Version && s.SchemaRegistry.AvroInput == AvroFromBinary
+		p.check(!needsPin || len(s.SchemaRegistry.Versions) > 0, "schemaRegistry.versions",
+			"is required with avroInput Binary: "+
+				"encoded Avro does not say which version wrote it, so pin the version that the application writes")
 	}
 	if c := s.CloudEvents; c != nil {
-		p.check(c.Source != "" && eventSource.MatchString(c.Source), "cloudEvents.source", "must be a URI or a relative reference, such as /shop/orders, with %%20 for a space")
+		p.check(c.Source != "" && eventSource.MatchString(c.Source), "cloudEvents.source",
+			"must be a URI or a relative reference, such as /shop/orders, with %%20 for a space")
 		p.valueSource("cloudEvents.typeFrom", c.TypeFrom)
 	}
 	if t := s.Tracing; t != nil {
@@ -62,7 +66,8 @@ func (p *problems) valueSource(path string, v ValueSource) {
 	p.name(path+".column", v.Column)
 }
 
-// httpService never quotes the address, which may contain a password.
+// httpService checks the URL, TLS, login and headers of a registry or collector. Its errors never
+// quote the URL, which may contain a password.
 func (p *problems) httpService(path, address string, t *HTTPTLS, a *HTTPAuthentication, headers []HTTPHeader) {
 	u, err := url.Parse(address)
 	if err != nil || !httpAddress.MatchString(address) {
@@ -75,7 +80,8 @@ func (p *problems) httpService(path, address string, t *HTTPTLS, a *HTTPAuthenti
 	}
 	hasFile := func(h HTTPHeader) bool { return h.ValueFile != "" }
 	isPrivate := u.Scheme == "https" || isLoopback(u.Hostname())
-	p.check(isPrivate || !slices.ContainsFunc(headers, hasFile), path+".headers", "valueFile would send its secret in cleartext: write an https url")
+	p.check(isPrivate || !slices.ContainsFunc(headers, hasFile), path+".headers",
+		"valueFile would send its secret in cleartext: write an https url")
 	p.httpHeaders(path+".headers", headers)
 	if a != nil {
 		isLogin := func(h HTTPHeader) bool { return strings.EqualFold(h.Name, "Authorization") }
@@ -85,7 +91,8 @@ func (p *problems) httpService(path, address string, t *HTTPTLS, a *HTTPAuthenti
 	}
 }
 
-// httpHeaders quotes neither names nor values, because a user may have put a secret into either.
+// httpHeaders checks custom HTTP headers. Its errors quote neither names nor values, because a user
+// may have put a secret into either.
 func (p *problems) httpHeaders(path string, headers []HTTPHeader) {
 	p.check(len(headers) <= MaxHTTPHeaders, path, "must have at most %d entries", MaxHTTPHeaders)
 	for i, h := range headers {

@@ -24,13 +24,13 @@ func (c *Cluster) SetSuspended(ctx context.Context, key client.ObjectKey, suspen
 	return err
 }
 
-// SetReplicas sets mode Manual and its size.
+// SetReplicas switches a fleet to scaling mode Manual, with that number of relays.
 func (c *Cluster) SetReplicas(ctx context.Context, key client.ObjectKey, replicas int32) (Size, error) {
 	return c.resize(ctx, key, map[string]any{"replicas": replicas, "scaling": map[string]any{"mode": v1alpha1.ScalingManual}})
 }
 
-// SetBounds sets mode Auto, and those of its bounds that are not nil. It removes spec.replicas,
-// which that mode ignores.
+// SetBounds switches a fleet to scaling mode Auto, and sets the bounds that are not nil. It removes
+// spec.replicas, which that mode ignores.
 func (c *Cluster) SetBounds(ctx context.Context, key client.ObjectKey, minimum, maximum *int32) (Size, error) {
 	scaling := map[string]any{"mode": v1alpha1.ScalingAuto}
 	if minimum != nil {
@@ -42,8 +42,8 @@ func (c *Cluster) SetBounds(ctx context.Context, key client.ObjectKey, minimum, 
 	return c.resize(ctx, key, map[string]any{"replicas": nil, "scaling": scaling})
 }
 
-// resize merges fields into the spec. It decodes no other fields, so that one undecodable value
-// does not fail it.
+// resize patches the spec with the given fields, and returns the new size. It decodes only the size
+// from the response, so that it also works on a fleet with an undecodable field.
 func (c *Cluster) resize(ctx context.Context, key client.ObjectKey, spec map[string]any) (Size, error) {
 	patch, err := json.Marshal(map[string]any{"spec": spec})
 	if err != nil {

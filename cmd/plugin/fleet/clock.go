@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// serverClock follows the Date header of the API server's answers, because a laptop's clock can be
-// off by minutes.
+// serverClock estimates the API server's time from the Date header of its responses, because a
+// laptop's clock can be off by minutes.
 type serverClock struct{ ahead atomic.Int64 }
 
 func (c *serverClock) now() time.Time { return time.Now().Add(time.Duration(c.ahead.Load())) }

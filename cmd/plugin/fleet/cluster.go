@@ -25,14 +25,15 @@ import (
 
 // Cluster is a connection with the user's credentials.
 type Cluster struct {
-	// Client knows OutboxRelay and OutboxReplay, without discovery. Kubernetes serves the built-in
-	// kinds.
+	// Client is the client for OutboxRelay and OutboxReplay, and needs no API discovery. Kubernetes
+	// is the client for the built-in kinds.
 	Client     client.WithWatch
 	Kubernetes kubernetes.Interface
 	Config     *rest.Config
 	// Namespace is that of --namespace, or else of the kubeconfig's context.
 	Namespace string
-	// NamespaceIsExplicit: the user gave --namespace or, with NamespaceIsInName, NAMESPACE/NAME.
+	// NamespaceIsExplicit is set if the user has named the namespace. NamespaceIsInName is also set
+	// if they wrote it as NAMESPACE/NAME.
 	NamespaceIsExplicit, NamespaceIsInName bool
 	// Selector limits the fleets that are listed and watched.
 	Selector labels.Selector
@@ -82,9 +83,10 @@ func New(config *rest.Config) (c *Cluster, err error) {
 		return nil, err
 	}
 	for kind, resource := range map[string]string{"OutboxRelay": "outboxrelays", "OutboxReplay": "outboxreplays"} {
-		// Only a manifest that is checked can have v1beta1.
+		// Only the check command needs v1beta1, for the user's manifests.
 		for _, version := range []schema.GroupVersion{v1alpha1.GroupVersion, v1beta1.SchemeGroupVersion} {
-			mapper.AddSpecific(version.WithKind(kind), version.WithResource(resource), version.WithResource(resource[:len(resource)-1]), meta.RESTScopeNamespace)
+			plural, singular := version.WithResource(resource), version.WithResource(resource[:len(resource)-1])
+			mapper.AddSpecific(version.WithKind(kind), plural, singular, meta.RESTScopeNamespace)
 		}
 	}
 	tolerant := rest.CopyConfig(c.Config)

@@ -12,7 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// explainedError keeps its cause for apierrors.IsNotFound and the like.
+// explainedError is an error reworded for users. It wraps its cause, so that checks such as
+// apierrors.IsNotFound still work.
 type explainedError struct {
 	sentence string
 	cause    error
@@ -46,12 +47,13 @@ func (c *Cluster) Explain(err error) error {
 	}
 }
 
-// isKindMissing tells a missing CRD from a missing object. For the first, the API server answers
-// with plain text.
+// isKindMissing reports whether a NotFound error is about the CRD and not about an object. For a
+// missing CRD, the API server responds with plain text instead of a Status.
 func isKindMissing(err error) bool {
 	status, ok := errors.AsType[*apierrors.StatusError](err)
 	if !ok || !apierrors.IsNotFound(err) || status.ErrStatus.Details == nil {
 		return false
 	}
-	return status.ErrStatus.Details.Group == v1alpha1.GroupVersion.Group && apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse)
+	return status.ErrStatus.Details.Group == v1alpha1.GroupVersion.Group &&
+		apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse)
 }

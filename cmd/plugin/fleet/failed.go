@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// CountLimit is where relays stop counting.
+// CountLimit is the largest row count that relays report. It stands for "this many or more".
 const CountLimit = 10_000
 
 // FailedEvent is an element of `relayfleet failed list -o json`. It has no payload.
@@ -37,7 +37,8 @@ type FailedFilter struct {
 	Limit             int
 }
 
-// arguments joins each value to its flag, so that no value can become a flag.
+// arguments returns the `failed list` command line for the filter. It writes --flag=value, so that
+// no value can be mistaken for a flag.
 func (f FailedFilter) arguments() []string {
 	args := []string{"failed", "list", "--output=json", "--limit=" + strconv.Itoa(f.Limit)}
 	// The relay reads these flags as CSV, and a value may contain commas and quotes.

@@ -73,14 +73,14 @@ func (c *Cluster) RunInRelay(ctx context.Context, key client.ObjectKey, stdout i
 	return err
 }
 
-// chooseRelay also accepts a relay that is not ready: it may reach the table while its broker is
-// down.
+// chooseRelay picks a running relay of the fleet, preferably a ready one. A relay that is not ready
+// may still reach the table, for example while its broker is down.
 func (c *Cluster) chooseRelay(ctx context.Context, key client.ObjectKey) (*corev1.Pod, error) {
 	relay, err := c.Get(ctx, key)
 	if err != nil {
 		return nil, err
 	}
-	// The relays of a deleted fleet with the same name may read another table.
+	// Select by UID too: the relays of a deleted fleet with the same name may read another table.
 	own := labels.Merge(resources.Selector(relay), labels.Set{resources.LabelResource: string(relay.UID)})
 	list, err := c.Kubernetes.CoreV1().Pods(key.Namespace).List(ctx, metav1.ListOptions{LabelSelector: own.String()})
 	if err != nil {
@@ -95,7 +95,8 @@ func (c *Cluster) chooseRelay(ctx context.Context, key client.ObjectKey) (*corev
 	case relay.Spec.Suspend:
 		return nil, fmt.Errorf("fleet %s is suspended, and only a running relay can read its table: resume the fleet first", key.Name)
 	default:
-		return nil, fmt.Errorf("fleet %s has no running relay, and only a relay can read its table: `kubectl relayfleet status %s -n %s` says why",
+		return nil, fmt.Errorf("fleet %s has no running relay, and only a relay can read its table: "+
+			"`kubectl relayfleet status %s -n %s` says why",
 			key.Name, key.Name, key.Namespace)
 	}
 }
@@ -110,7 +111,8 @@ func RelayContainer(pod *corev1.Pod) corev1.ContainerStatus {
 	return corev1.ContainerStatus{}
 }
 
-// isPodReady reads the condition, because a lost node leaves the containers' statuses as they were.
+// isPodReady reads the pod's Ready condition. The container statuses would not do, because they go
+// stale when a node is lost.
 func isPodReady(pod corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
@@ -142,14 +144,15 @@ func (c *Cluster) explainExec(err error, pod *corev1.Pod, stderr string) error {
 	case hasExited && message != "":
 		return fmt.Errorf("relay %s: %s", pod.Name, message)
 	case strings.Contains(err.Error(), `cannot create resource "pods/exec"`): // SPDY keeps only the text of the API server's refusal.
-		return fmt.Errorf("only a relay can read the table, so you need the right to create pods/exec in namespace %s: %w", pod.Namespace, err)
+		return fmt.Errorf("only a relay can read the table, so you need the right to create pods/exec in namespace %s: %w",
+			pod.Namespace, err)
 	default:
 		return c.Explain(fmt.Errorf("run a command in relay %s: %w", pod.Name, err))
 	}
 }
 
-// boundedText drops what exceeds its limit. It has a lock because a cancelled stream may still
-// write.
+// boundedText is a writer that collects up to limit bytes and drops the rest. It has a lock because
+// a cancelled stream may still write.
 type boundedText struct {
 	limit      int
 	onOverflow func()

@@ -24,7 +24,8 @@ func (c *Cluster) Get(ctx context.Context, key client.ObjectKey) (*v1alpha1.Outb
 	}
 	_, isRefusal := errors.AsType[*apierrors.StatusError](err)
 	if _, isTransport := errors.AsType[*url.Error](err); !isRefusal && !isTransport {
-		// Only lists have placeholders for undecodable objects.
+		// Decoding has failed. Retry as a list, which returns a placeholder for an undecodable
+		// object.
 		if found, _ := c.named(ctx, key.Namespace, key.Name); len(found) == 1 {
 			return &found[0], nil
 		}
@@ -38,8 +39,8 @@ func (c *Cluster) named(ctx context.Context, namespace, name string) ([]v1alpha1
 	return list.Items, err
 }
 
-// explainFleet is Explain for a request about one fleet, which the user may have sought in the
-// wrong namespace.
+// explainFleet rewords the error of a request for one fleet. If another namespace has a fleet of
+// that name, the message points there.
 func (c *Cluster) explainFleet(ctx context.Context, key client.ObjectKey, err error) error {
 	var sentence string
 	switch {
@@ -60,7 +61,8 @@ func (c *Cluster) explainFleet(ctx context.Context, key client.ObjectKey, err er
 	return explainedError{sentence, err}
 }
 
-// otherNamespacesWith only serves a hint, so it ignores errors.
+// otherNamespacesWith returns the other namespaces that have a fleet of this name. It ignores
+// errors, because the result is only a hint.
 func (c *Cluster) otherNamespacesWith(ctx context.Context, key client.ObjectKey) (namespaces []string) {
 	found, err := c.named(ctx, metav1.NamespaceAll, key.Name)
 	if apierrors.IsForbidden(err) {

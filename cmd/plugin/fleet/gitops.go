@@ -15,7 +15,7 @@ import (
 // gitOpsTool is a controller that applies a fleet's manifest again and again.
 type gitOpsTool struct {
 	fieldManager, name string
-	// pause says how to stop it for this fleet.
+	// pause returns instructions for pausing the tool, given the fleet's labels.
 	pause func(labels map[string]string) string
 }
 
@@ -31,27 +31,32 @@ func fluxPause(kind, group string) func(map[string]string) string {
 	}
 }
 
-// UndoWarning says what will undo a change of these fields of the spec. It is empty for a fleet
-// that no GitOps tool applies.
+// UndoWarning returns a warning that Flux or Argo CD may revert a change to these spec fields. It
+// is empty for a fleet that no GitOps tool applies.
 func UndoWarning(relay *v1alpha1.OutboxRelay, fields ...string) string {
 	for _, tool := range gitOpsTools {
-		i := slices.IndexFunc(relay.ManagedFields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == tool.fieldManager && e.Subresource == "" })
+		i := slices.IndexFunc(relay.ManagedFields, func(e metav1.ManagedFieldsEntry) bool {
+			return e.Manager == tool.fieldManager && e.Subresource == ""
+		})
 		if i < 0 {
 			continue
 		}
 		for _, field := range fields {
 			if manifestSets(relay, relay.ManagedFields[i], field) {
-				return fmt.Sprintf("%s will undo this, because the fleet's manifest sets spec.%s. Change it in Git, or %s.", tool.name, field, tool.pause(relay.Labels))
+				return fmt.Sprintf("%s will undo this, because the fleet's manifest sets spec.%s. Change it in Git, or %s.",
+					tool.name, field, tool.pause(relay.Labels))
 			}
 		}
-		// The tool loses its claim to a field that the plugin has written, although the manifest may
-		// still set it.
-		return fmt.Sprintf("%s applies this fleet. The change holds unless the manifest sets spec.%s, or replaces the whole resource.", tool.name, strings.Join(fields, " or spec."))
+		// Warn anyway: once the plugin has written a field, managedFields no longer lists the tool
+		// as its owner, although the manifest may still set it.
+		return fmt.Sprintf("%s applies this fleet. The change holds unless the manifest sets spec.%s, or replaces the whole resource.",
+			tool.name, strings.Join(fields, " or spec."))
 	}
 	return ""
 }
 
-// manifestSets reads the record of a server-side apply, and that of a client-side one.
+// manifestSets reports whether the applied manifest sets a spec field, according to managedFields
+// (server-side apply) or the last-applied annotation (client-side apply).
 func manifestSets(relay *v1alpha1.OutboxRelay, entry metav1.ManagedFieldsEntry, field string) bool {
 	var owned struct {
 		Spec map[string]any `json:"f:spec"`
@@ -60,7 +65,7 @@ func manifestSets(relay *v1alpha1.OutboxRelay, entry metav1.ManagedFieldsEntry, 
 		Spec map[string]any `json:"spec"`
 	}
 	if entry.FieldsV1 != nil {
-		_ = json.Unmarshal(entry.FieldsV1.GetRawBytes(), &owned) // What cannot be read sets nothing.
+		_ = json.Unmarshal(entry.FieldsV1.GetRawBytes(), &owned) // Invalid JSON counts as no fields.
 	}
 	_ = json.Unmarshal([]byte(relay.Annotations[corev1.LastAppliedConfigAnnotation]), &applied) // Likewise.
 	return owned.Spec["f:"+field] != nil || applied.Spec[field] != nil

@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// Identity is what a fleet connects, in words for a person.
+// Identity names a fleet's table, database and topic, for display.
 type Identity struct {
 	Table    string `json:"table,omitempty"`
 	Database string `json:"database,omitempty"`
@@ -27,5 +27,10 @@ func identityOf(relay *v1alpha1.OutboxRelay) Identity {
 	if d := spec.Database; d.Host != "" {
 		database = fmt.Sprintf("%s/%s", net.JoinHostPort(d.Host, strconv.Itoa(int(cmp.Or(d.Port, 5432)))), d.Name)
 	}
-	return Identity{Table: table.Schema + "." + table.Name, Database: database, Topic: cmp.Or(spec.EffectiveTopic(), "named by each row"), Version: relay.Status.Version}
+	return Identity{
+		Table:    table.Schema + "." + table.Name,
+		Database: database,
+		Topic:    cmp.Or(spec.EffectiveTopic(), "named by each row"),
+		Version:  relay.Status.Version,
+	}
 }

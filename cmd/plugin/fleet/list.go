@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// Scope is where the user's fleets are looked for.
+// Scope is the set of namespaces in which the plugin looks for fleets.
 type Scope struct {
 	// Namespaces has one empty name for the whole cluster.
 	Namespaces []string
@@ -32,7 +32,9 @@ func (c *Cluster) Scope(ctx context.Context) (scope Scope, err error) {
 	err = c.tryList(ctx, scope.Namespaces[0])
 	if apierrors.IsForbidden(err) && !c.NamespaceIsExplicit {
 		scope.Namespaces, err = c.visibleNamespaces(ctx)
-		scope.Notes = []string{"You may not list fleets in the whole cluster. These are the fleets of: " + strings.Join(scope.Namespaces, ", ") + "."}
+		scope.Notes = []string{
+			"You may not list fleets in the whole cluster. These are the fleets of: " + strings.Join(scope.Namespaces, ", ") + ".",
+		}
 	}
 	if err != nil {
 		return Scope{}, c.Explain(err)
@@ -56,7 +58,8 @@ func (c *Cluster) tryList(ctx context.Context, namespace string) error {
 var errNoVisibleNamespace = errors.New("you may not list fleets in the whole cluster, nor in any namespace that you can see: " +
 	"add --namespace, or ask for the ClusterRole relayfleet-view")
 
-// visibleNamespaces tries the context's namespace, and all others if the user may list them.
+// visibleNamespaces returns the namespaces in which the user may list fleets. It tries the
+// context's namespace, and all others if the user may list namespaces.
 func (c *Cluster) visibleNamespaces(ctx context.Context) ([]string, error) {
 	names := []string{c.Namespace}
 	if all, err := c.Kubernetes.CoreV1().Namespaces().List(ctx, metav1.ListOptions{}); err == nil {
@@ -86,16 +89,17 @@ func (c *Cluster) visibleNamespaces(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-// newestSchemaField is the last field that the plugin has come to rely on, as the API server's
-// OpenAPI document has it.
+// newestSchemaField is the newest CRD field that the plugin needs, as it appears in the API
+// server's OpenAPI document.
 const newestSchemaField = `"blockedBy":{`
 
-// hasOlderCRDs reads the OpenAPI document, because most users may not read CRDs. Without an answer
-// it is false.
+// hasOlderCRDs reports whether the cluster's CRDs lack newestSchemaField, or false if that is
+// unknown. It reads the OpenAPI document, because most users may not read CRDs.
 func (c *Cluster) hasOlderCRDs(ctx context.Context) bool {
 	document, err := c.Kubernetes.Discovery().RESTClient().Get().AbsPath("/openapi/v3/apis", v1alpha1.GroupVersion.String()).
 		SetHeader("Accept", "application/json").DoRaw(ctx)
-	return err == nil && strings.Contains(string(document), `"observedGeneration"`) && !strings.Contains(string(document), newestSchemaField)
+	hasSchema := err == nil && strings.Contains(string(document), `"observedGeneration"`)
+	return hasSchema && !strings.Contains(string(document), newestSchemaField)
 }
 
 // List reads the fleets of a scope that match the Selector.
@@ -103,7 +107,8 @@ func (c *Cluster) List(ctx context.Context, scope Scope) ([]v1alpha1.OutboxRelay
 	var all []v1alpha1.OutboxRelay
 	for _, namespace := range scope.Namespaces {
 		var list v1alpha1.OutboxRelayList
-		if err := c.Client.List(ctx, &list, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: c.Selector}); err != nil {
+		err := c.Client.List(ctx, &list, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: c.Selector})
+		if err != nil {
 			return nil, c.Explain(err)
 		}
 		all = append(all, list.Items...)

@@ -16,7 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// nextStep is advice for the cause, with a command where one helps.
+// nextStep tells the user what to do about a problem, with a command where one helps.
 func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 	switch c.Reason {
 	case conditions.ReasonRelaysRunning:
@@ -31,7 +31,8 @@ func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 		return "See why the earlier event was refused with " + command("logs", relay, "") + "."
 	case conditions.ReasonEventsFailed:
 		return fmt.Sprintf("List the FAILED events and their errors with %s. Fix the cause and run %s, or discard an event with %s.",
-			command("failed list", relay, ""), command("replay", relay, " --reason TEXT"), command("discard", relay, " --id ID --reason TEXT"))
+			command("failed list", relay, ""), command("replay", relay, " --reason TEXT"),
+			command("discard", relay, " --id ID --reason TEXT"))
 	case conditions.ReasonTopicUnavailable:
 		return topicStep(relay)
 	case conditions.ReasonBacklogOverTarget, conditions.ReasonTooManyRows:
@@ -47,9 +48,11 @@ func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 }
 
 func topicStep(relay *v1alpha1.OutboxRelay) string {
-	step := fmt.Sprintf("Create, allow or repair the topic. If the topic's name is a mistake, correct the application, and mark the waiting events as FAILED with %s. "+
+	step := fmt.Sprintf("Create, allow or repair the topic. "+
+		"If the topic's name is a mistake, correct the application, and mark the waiting events as FAILED with %s. "+
 		"You can then list and discard these events.", command("failed mark", relay, " --for-topic TOPIC --reason TEXT"))
-	if c := meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionFailedEvents); c != nil && c.Reason == conditions.ReasonNotRecorded {
+	c := meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionFailedEvents)
+	if c != nil && c.Reason == conditions.ReasonNotRecorded {
 		step += " This table has no FAILED status, so set mapping.statuses.failed first."
 	}
 	return step
@@ -63,14 +66,16 @@ func operatorStep(relay *v1alpha1.OutboxRelay) string {
 	return check
 }
 
-// commandFor goes by the condition that has found the cause, because Ready and Stalled only repeat
-// it.
+// commandFor returns a sentence with a command that helps to diagnose or fix the reason, or "". It
+// chooses by the specific condition that has the reason, because Ready and Stalled only repeat it.
 func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 	foundBy := func(condition string) bool {
 		c := meta.FindStatusCondition(relay.Status.Conditions, condition)
 		return c != nil && c.Reason == reason
 	}
 	in := " -n " + relay.Namespace
+	// During a rollout, kubectl exec could pick a relay with the previous settings.
+	hasSurplusRelays := ptr.Deref(relay.Status.Replicas, 0) > ptr.Deref(desiredRelays(relay), 0)
 	switch {
 	case reason == conditions.ReasonPodsRefused:
 		return ""
@@ -79,13 +84,16 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 	case foundBy(v1alpha1.ConditionProvisioned):
 		return "The log is in `kubectl logs" + in + " job/" + resources.ProvisionName(relay) + "`."
 	case reason == string(problem.TopicMissing) && relay.Spec.EffectiveTopic() != "":
-		return "This command creates the topic: `kafka-topics.sh" + ShellWords([]string{"--bootstrap-server", strings.Join(relay.Spec.Kafka.BootstrapServers, ","), "--create", "--topic", relay.Spec.EffectiveTopic()}) + "`."
+		servers := strings.Join(relay.Spec.Kafka.BootstrapServers, ",")
+		args := []string{"--bootstrap-server", servers, "--create", "--topic", relay.Spec.EffectiveTopic()}
+		return "This command creates the topic: `kafka-topics.sh" + ShellWords(args) + "`."
 	case reason == string(problem.CredentialsMissing), reason == problem.Broker.Row(problem.CredentialsMissing).Reason:
 		return "`kubectl describe secrets" + in + "` lists the Secrets and their keys."
 	case reason == conditions.ReasonRelaysNotReady, reason == conditions.ReasonRolloutStuck, reason == conditions.ReasonRolloutInProgress:
 		return "Use `kubectl describe pods" + in + " -l " + PodSelector(relay).String() + "`."
-	case foundBy(v1alpha1.ConditionSchemaValid) && ptr.Deref(relay.Status.Replicas, 0) <= ptr.Deref(desiredRelays(relay), 0): // In a rollout, kubectl would pick a previous relay.
-		return "This prints the fix: `kubectl exec" + in + " deploy/" + resources.Name(relay) + " -- " + relayProgram + " schema check --config " + relaySettings + "`."
+	case foundBy(v1alpha1.ConditionSchemaValid) && !hasSurplusRelays:
+		return "This prints the fix: `kubectl exec" + in + " deploy/" + resources.Name(relay) +
+			" -- " + relayProgram + " schema check --config " + relaySettings + "`."
 	case foundBy(v1alpha1.ConditionSchemaValid), foundBy(v1alpha1.ConditionDatabaseReachable), foundBy(v1alpha1.ConditionBrokerReachable),
 		foundBy(v1alpha1.ConditionSchemaRegistryReachable), foundBy(v1alpha1.ConditionPublishing), foundBy(v1alpha1.ConditionSpansExported):
 		return "The relays' errors are in " + command("logs", relay, "") + "."
@@ -112,7 +120,8 @@ func catchUpStep(relay *v1alpha1.OutboxRelay) string {
 	case limit == string(scaling.LimitMax):
 		return "More relays would help. Allow them with " + command("scale", relay, " --max N") + "."
 	case limit != "" && limit != string(scaling.LimitMin):
-		return fmt.Sprintf("The limit %s keeps the fleet from growing. %s", limit, plainText(conditions.Action(v1alpha1.ConditionScalingLimited, limit)))
+		return fmt.Sprintf("The limit %s keeps the fleet from growing. %s",
+			limit, plainText(conditions.Action(v1alpha1.ConditionScalingLimited, limit)))
 	default:
 		return "Wait if the fleet is growing. Otherwise look for a slow database or broker with " + command("logs", relay, "") + "."
 	}
@@ -161,7 +170,8 @@ func ShellWords(words []string) string {
 
 var markdownLink = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
 
-// plainText removes the links of an action. An action that is only links names their page instead.
+// plainText replaces the Markdown links in an action with their text. If the action only refers to
+// other entries of the reference, it adds the name of that page.
 func plainText(action string) string {
 	if conditions.IsReference(action) {
 		action = strings.TrimSuffix(action, ".") + " in docs/reference/conditions.md."

@@ -15,17 +15,18 @@ import (
 )
 
 const (
-	// leaderPatience is longer than another manager needs to take over.
+	// leaderPatience is how long the leader's Lease may go unrenewed before the operator counts as
+	// gone. It is longer than another manager needs to take over.
 	leaderPatience = 45 * time.Second
 	operatorsEvery = 20 * time.Second
 )
 
-// AbsentOperators has the namespaces that no operator serves, with the time of its last sign of
-// life.
+// AbsentOperators maps each namespace that has lost its operator to the last renewal of the
+// operator's Lease.
 type AbsentOperators map[string]metav1.Time
 
-// FindAbsentOperators reads the operator's Leases. Without the right to, an outdated status is the
-// only sign.
+// FindAbsentOperators finds the namespaces whose operator has stopped renewing its Leases. It finds
+// none if the user may not read Leases.
 func (c *Cluster) FindAbsentOperators(ctx context.Context, scope Scope) AbsentOperators {
 	absent, leaders := AbsentOperators{}, map[string]*coordinationv1.Lease{}
 	for _, lease := range c.namespaceLeases(ctx, scope) {
@@ -44,8 +45,8 @@ func (c *Cluster) FindAbsentOperators(ctx context.Context, scope Scope) AbsentOp
 	return absent
 }
 
-// hasLostLeader is false if the namespace was renewed long after the last leader: that operator
-// runs without an election.
+// hasLostLeader reports whether the leader's Lease is overdue. It returns false if the namespace's
+// Lease has been renewed since then, because the operator now runs without leader election.
 func hasLostLeader(leader, namespace *coordinationv1.Lease, now time.Time) bool {
 	if leader == nil || leader.Spec.RenewTime == nil {
 		return false
@@ -56,7 +57,8 @@ func hasLostLeader(leader, namespace *coordinationv1.Lease, now time.Time) bool 
 
 func (c *Cluster) namespaceLeases(ctx context.Context, scope Scope) (leases []coordinationv1.Lease) {
 	for _, namespace := range scope.Namespaces {
-		list, err := c.Kubernetes.CoordinationV1().Leases(namespace).List(ctx, metav1.ListOptions{FieldSelector: metav1.ObjectNameField + "=" + namespaces.LeaseName})
+		byName := metav1.ListOptions{FieldSelector: metav1.ObjectNameField + "=" + namespaces.LeaseName}
+		list, err := c.Kubernetes.CoordinationV1().Leases(namespace).List(ctx, byName)
 		if err == nil {
 			leases = append(leases, list.Items...)
 		}
@@ -64,7 +66,8 @@ func (c *Cluster) namespaceLeases(ctx context.Context, scope Scope) (leases []co
 	return slices.DeleteFunc(leases, func(l coordinationv1.Lease) bool { return l.Spec.RenewTime == nil })
 }
 
-// leaderLease is nil unless the holder is an installation, which is named by its namespace.
+// leaderLease returns the leader election Lease of the operator that holds a namespace, or nil. For
+// an operator in the cluster, holder is the namespace in which it is installed.
 func (c *Cluster) leaderLease(ctx context.Context, holder string) *coordinationv1.Lease {
 	if len(validation.IsDNS1123Label(holder)) > 0 {
 		return nil
@@ -76,8 +79,8 @@ func (c *Cluster) leaderLease(ctx context.Context, holder string) *coordinationv
 	return lease
 }
 
-// FollowOperators asks again and again, until ctx ends. A watch would deliver a renewal every two
-// seconds.
+// FollowOperators polls FindAbsentOperators until ctx ends, and returns a getter for the latest
+// result. It does not watch, because a watch would deliver a Lease renewal every two seconds.
 func FollowOperators(ctx context.Context, cluster func() *Cluster, scope Scope) (latest func() AbsentOperators) {
 	var absent atomic.Pointer[AbsentOperators]
 	absent.Store(&AbsentOperators{})
@@ -94,7 +97,8 @@ func FollowOperators(ctx context.Context, cluster func() *Cluster, scope Scope) 
 	return func() AbsentOperators { return *absent.Load() }
 }
 
-// WithOperators keeps the fleet of an absent operator from showing its last status as current.
+// WithOperators sets the state to Unknown if the fleet's operator is absent, so that an old status
+// is not shown as current.
 func (s Summary) WithOperators(absent AbsentOperators) Summary {
 	since, isAbsent := absent[s.Namespace]
 	if !isAbsent {
@@ -102,14 +106,17 @@ func (s Summary) WithOperators(absent AbsentOperators) Summary {
 	}
 	gone := Problem{
 		State: Unknown, Reason: "OperatorGone", Since: since,
-		Message: "no operator serves this namespace, so the status is not current; running relays keep publishing, but scaling and changes wait",
-		Next:    "Look for the operator's pods with `kubectl get pods -A -l app.kubernetes.io/name=relayfleet,app.kubernetes.io/component=manager`.",
+		Message: "no operator serves this namespace, so the status is not current; " +
+			"running relays keep publishing, but scaling and changes wait",
+		Next: "Look for the operator's pods with " +
+			"`kubectl get pods -A -l app.kubernetes.io/name=relayfleet,app.kubernetes.io/component=manager`.",
 	}
 	if s.mayStillRun {
 		gone.Message = "no operator serves this namespace, so spec.suspend has no effect, and the relays may still publish"
 		gone.Next += " " + stopByHand(s.Namespace, s.Name)
 	}
-	s.Problems = append([]Problem{gone}, slices.DeleteFunc(slices.Clone(s.Problems), func(p Problem) bool { return p.Condition == "" && p.State != Stalled })...)
+	isAboutOperator := func(p Problem) bool { return p.Condition == "" && p.State != Stalled }
+	s.Problems = append([]Problem{gone}, slices.DeleteFunc(slices.Clone(s.Problems), isAboutOperator)...)
 	s.State, s.Reason, s.Message, s.Next = gone.State, gone.Reason, gone.Message, gone.Next
 	return s.withoutOldNumbers()
 }

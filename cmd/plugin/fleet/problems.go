@@ -29,11 +29,11 @@ const (
 	Publishing   = conditions.Publishing
 )
 
-// States lists the worst first.
+// States lists all states, the worst first.
 var States = conditions.States
 
-// ScriptState is a state as the field state of `status --output` has it. Scripts rely on its two
-// words that differ.
+// ScriptState returns the value of the field "state" in JSON and YAML output. It differs from the
+// displayed state in two cases, Healthy and FailedEvents, on which scripts rely.
 func ScriptState(state State, reason string) State {
 	switch {
 	case state == Publishing:
@@ -57,26 +57,37 @@ type Problem struct {
 }
 
 func withAdvice(relay *v1alpha1.OutboxRelay, p conditions.Problem) Problem {
-	return Problem{State: p.State, Condition: p.Type, Reason: p.Reason, Message: p.Message, Next: nextStep(relay, p), Since: p.LastTransitionTime}
+	return Problem{
+		State:     p.State,
+		Condition: p.Type,
+		Reason:    p.Reason,
+		Message:   p.Message,
+		Next:      nextStep(relay, p),
+		Since:     p.LastTransitionTime,
+	}
 }
 
 // problemsOf lists each cause once, the worst first.
 func problemsOf(relay *v1alpha1.OutboxRelay, now time.Time) []conditions.Problem {
 	if problem := decoding.Problem(relay); problem != "" {
-		return []conditions.Problem{conditions.NewProblem(Stalled, conditions.ReasonUndecodable, "the stored resource cannot be read: "+problem)}
+		return []conditions.Problem{
+			conditions.NewProblem(Stalled, conditions.ReasonUndecodable, "the stored resource cannot be read: "+problem),
+		}
 	}
 	problems := append(conditions.Problems(&relay.Spec, &relay.Status), operatorProblems(relay, now)...)
 	slices.SortStableFunc(problems, func(a, b conditions.Problem) int { return a.State.Compare(b.State) })
 	return problems
 }
 
-// staleAfter is two of the operator's heartbeats.
+// staleAfter is the age at which a status counts as outdated. The operator refreshes it every ten
+// minutes.
 const staleAfter = 20 * time.Minute
 
-// Reasons of the plugin alone: no condition has them.
+// The plugin derives these reasons itself. They appear in no condition.
 const reasonNoStatus, reasonStatusOutdated = "NoStatus", "StatusOutdated"
 
-// operatorProblems keeps a status that no operator maintains from looking healthy.
+// operatorProblems returns a problem if the status is missing, outdated or behind the spec, so that
+// such a fleet does not look healthy.
 func operatorProblems(relay *v1alpha1.OutboxRelay, now time.Time) []conditions.Problem {
 	status := relay.Status
 	switch {
@@ -87,7 +98,9 @@ func operatorProblems(relay *v1alpha1.OutboxRelay, now time.Time) []conditions.P
 		outdated.LastTransitionTime = *status.Backlog.SampledAt
 		return []conditions.Problem{outdated}
 	case status.ObservedGeneration < relay.Generation:
-		return []conditions.Problem{conditions.NewProblem(Updating, conditions.ReasonChangeNotSeen, "the operator has not yet applied the latest change")}
+		return []conditions.Problem{
+			conditions.NewProblem(Updating, conditions.ReasonChangeNotSeen, "the operator has not yet applied the latest change"),
+		}
 	default:
 		return nil
 	}

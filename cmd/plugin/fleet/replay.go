@@ -21,15 +21,16 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// Repair is what an OutboxReplay does. Its selection ends with FailedBefore, never with Until.
+// Repair describes an OutboxReplay to create. Put the end of the time range in
+// Selection.FailedBefore, never in Selection.Until.
 type Repair struct {
 	Selection                      v1alpha1.ReplaySelection
 	Reason                         string
 	Discard, Republish, MarkFailed bool
 }
 
-// endingAt uses until only where the resource requires it, so that other selections work with an
-// older operator too.
+// endingAt returns s with the end of its time range set. It uses the newer field until only where
+// the CRD requires it, so that other selections work with an older operator too.
 func endingAt(s v1alpha1.ReplaySelection, end metav1.Time) v1alpha1.ReplaySelection {
 	s.FailedBefore = end
 	if len(s.Topics) > 0 || !s.Since.IsZero() {
@@ -45,13 +46,17 @@ func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair 
 	if err != nil {
 		return nil, err
 	}
-	self, err := c.Kubernetes.AuthenticationV1().SelfSubjectReviews().Create(ctx, &authenticationv1.SelfSubjectReview{}, metav1.CreateOptions{})
+	review := &authenticationv1.SelfSubjectReview{}
+	self, err := c.Kubernetes.AuthenticationV1().SelfSubjectReviews().Create(ctx, review, metav1.CreateOptions{})
 	if err != nil {
 		return nil, c.Explain(fmt.Errorf("ask for your user name: %w", err))
 	}
 	const maxPrefix = 44 // A name has at most 50 characters, and the API server adds five.
 	replay := &v1alpha1.OutboxReplay{
-		ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, GenerateName: strings.TrimRight(key.Name[:min(len(key.Name), maxPrefix)], "-") + "-"},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:    key.Namespace,
+			GenerateName: strings.TrimRight(key.Name[:min(len(key.Name), maxPrefix)], "-") + "-",
+		},
 		Spec: v1alpha1.OutboxReplaySpec{
 			Relay: v1alpha1.ObjectReference{Name: key.Name}, Selection: repair.Selection, Reason: repair.Reason, Discard: repair.Discard,
 			Republish: repair.Republish, MarkFailed: repair.MarkFailed, RequestedBy: self.Status.UserInfo.Username,
@@ -70,9 +75,9 @@ func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair 
 	return replay, c.Explain(c.Client.Create(ctx, replay, client.FieldValidation(metav1.FieldValidationStrict)))
 }
 
-// nextSecond reads the API server's clock, which is closer to the database's than a laptop's is. It
-// rounds up, because a replay waits for a time in the future, but would miss the events of the
-// current second.
+// nextSecond returns the API server's time, which is closer to the database's than a laptop's is.
+// It reads the time from a dry-run create, and rounds it up to include the events of the current
+// second. That is safe, because a replay waits for a time in the future.
 func (c *Cluster) nextSecond(ctx context.Context, probe *v1alpha1.OutboxReplay) (metav1.Time, error) {
 	probe.Spec.Selection, probe.Spec.MarkFailed = v1alpha1.ReplaySelection{FailedBefore: metav1.Now()}, false
 	err := c.Client.Create(ctx, probe, client.DryRunAll)
@@ -85,14 +90,17 @@ func (c *Cluster) DeleteReplay(ctx context.Context, key client.ObjectKey) error 
 	return c.Explain(client.IgnoreNotFound(c.Client.Delete(ctx, replay)))
 }
 
-// countedIn is the annotation of a dry run that has the tableIdentity of its fleet.
+// countedIn is the annotation in which a dry run stores its fleet's tableIdentity. Execute uses it
+// to detect that the table has changed since.
 var countedIn = v1alpha1.GroupVersion.Group + "/counted-in"
 
 // ErrFleetChanged means that a replay could select other events than its dry run has counted.
-var ErrFleetChanged = errors.New("the fleet was recreated, or its database, table or mapping has changed since the dry run: start a new dry run")
+var ErrFleetChanged = errors.New("the fleet was recreated, or its database, table or mapping has changed since the dry run: " +
+	"start a new dry run")
 
 func tableIdentity(relay *v1alpha1.OutboxRelay) string {
-	fields, _ := json.Marshal([]any{relay.UID, relay.Spec.Database, relay.Spec.EffectiveTable(), relay.Spec.Mapping}) //nolint:errchkjson // They came from JSON.
+	identity := []any{relay.UID, relay.Spec.Database, relay.Spec.EffectiveTable(), relay.Spec.Mapping}
+	fields, _ := json.Marshal(identity) //nolint:errchkjson // They came from JSON.
 	return fmt.Sprintf("%.8x", sha256.Sum256(fields))
 }
 
@@ -132,7 +140,8 @@ type ReplaySummary struct {
 	Since        metav1.Time `json:"since,omitzero"`
 	FailedBefore metav1.Time `json:"failedBefore"`
 	Limit        int64       `json:"limit,omitempty"`
-	// Done: the dry run has counted or, with Execute, the replay is complete. Stalled: it needs a fix.
+	// Done is set when the dry run or, with Execute, the replay is complete. Stalled is set if it
+	// cannot continue without a fix.
 	Done    bool   `json:"done"`
 	Stalled bool   `json:"stalled"`
 	Reason  string `json:"reason"`
@@ -140,7 +149,7 @@ type ReplaySummary struct {
 	Next    string `json:"next,omitempty"`
 
 	Selected *int64 `json:"selected,omitempty"`
-	// Replayed counts the discarded events of a discard, and the marked ones with MarkFailed.
+	// Replayed counts the events that were replayed, discarded or marked as FAILED.
 	Replayed *int64   `json:"replayed,omitempty"`
 	Skipped  *int64   `json:"skipped,omitempty"`
 	Sample   []string `json:"sample,omitempty"`
@@ -154,11 +163,26 @@ type ReplaySummary struct {
 func SummarizeReplay(replay *v1alpha1.OutboxReplay) ReplaySummary {
 	spec, status := replay.Spec, replay.Status
 	s := ReplaySummary{
-		Name: replay.Name, RequestedBy: spec.RequestedBy, Why: spec.Reason, CreatedAt: replay.CreationTimestamp, Execute: spec.Execute, Discard: spec.Discard,
-		Selected: status.Selected, Replayed: cmp.Or(status.Replayed, status.Discarded, status.Marked), Skipped: status.Skipped, Sample: status.Sample,
-		Republish: spec.Republish, MarkFailed: spec.MarkFailed, FailedAgain: status.FailedAgain, Pending: status.Pending,
-		Topics: spec.Selection.Topics, Since: spec.Selection.Since, FailedBefore: spec.Selection.End(), Limit: cmp.Or(spec.Selection.Limit, DefaultReplayLimit),
-		Reason: "Waiting", Message: "waiting for the operator",
+		Name:         replay.Name,
+		RequestedBy:  spec.RequestedBy,
+		Why:          spec.Reason,
+		CreatedAt:    replay.CreationTimestamp,
+		Execute:      spec.Execute,
+		Discard:      spec.Discard,
+		Selected:     status.Selected,
+		Replayed:     cmp.Or(status.Replayed, status.Discarded, status.Marked),
+		Skipped:      status.Skipped,
+		Sample:       status.Sample,
+		Republish:    spec.Republish,
+		MarkFailed:   spec.MarkFailed,
+		FailedAgain:  status.FailedAgain,
+		Pending:      status.Pending,
+		Topics:       spec.Selection.Topics,
+		Since:        spec.Selection.Since,
+		FailedBefore: spec.Selection.End(),
+		Limit:        cmp.Or(spec.Selection.Limit, DefaultReplayLimit),
+		Reason:       "Waiting",
+		Message:      "waiting for the operator",
 	}
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	// While the operator retries a request, only the condition has the new generation.
@@ -170,7 +194,8 @@ func SummarizeReplay(replay *v1alpha1.OutboxReplay) ReplaySummary {
 	if s.Stalled {
 		s.Next = plainText(conditions.ReplayAction(ready.Reason))
 	}
-	if s.Stalled && !spec.Selection.Until.IsZero() && status.Request != "" && status.Request != resources.ReplayRequest(replay) {
+	operatorMisreadsSpec := func() bool { return status.Request != "" && status.Request != resources.ReplayRequest(replay) }
+	if s.Stalled && !spec.Selection.Until.IsZero() && operatorMisreadsSpec() {
 		s.Next = "The operator is too old to select by topic or by a range of time. Upgrade the operator."
 	}
 	return s

@@ -16,8 +16,7 @@ import (
 type Summary struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
-	// Identity says what the fleet is.
-	Identity `json:",inline"`
+	Identity  `json:",inline"`
 
 	State State `json:"state"`
 	// Reason and Message explain the state, and Next says what to do about it.
@@ -42,13 +41,15 @@ type Summary struct {
 	// CountLimit caps Waiting, Failed and Blocked: a count that equals it means "or more".
 	CountLimit      *int64   `json:"countLimit,omitempty"`
 	EventsPerSecond *float64 `json:"eventsPerSecond,omitempty"`
-	// SampledAt dates the numbers above. The operator writes small changes only every ten minutes.
+	// SampledAt is when the numbers above were measured. The operator writes small changes only
+	// every ten minutes.
 	SampledAt *metav1.Time `json:"sampledAt,omitempty"`
 
 	Delivery string `json:"delivery"`
 	// Ordering is Key or None.
 	Ordering string `json:"ordering"`
-	// EventsInDoubt is the total since the table's journal was created. Only ExactlyOnce has one.
+	// EventsInDoubt counts the events that may have been published twice since the table's journal
+	// was created. It is set only with ExactlyOnce.
 	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
 
 	ReadyRelays int32 `json:"readyRelays"`
@@ -64,9 +65,14 @@ type Summary struct {
 // Summarize reads a fleet's status.
 func Summarize(relay *v1alpha1.OutboxRelay, now time.Time) Summary {
 	s := Summary{
-		Namespace: relay.Namespace, Name: relay.Name, Identity: identityOf(relay), Suspended: relay.Spec.Suspend,
+		Namespace:     relay.Namespace,
+		Name:          relay.Name,
+		Identity:      identityOf(relay),
+		Suspended:     relay.Spec.Suspend,
 		TargetSeconds: relay.Spec.Scaling.Effective().TargetBacklogAgeSeconds,
-		Delivery:      relay.Spec.EffectiveDelivery(), Ordering: relay.Spec.EffectiveOrderingMode(), EventsInDoubt: relay.Status.EventsInDoubt,
+		Delivery:      relay.Spec.EffectiveDelivery(),
+		Ordering:      relay.Spec.EffectiveOrderingMode(),
+		EventsInDoubt: relay.Status.EventsInDoubt,
 	}
 	if b := relay.Status.Backlog; b != nil {
 		s.Failed, s.CountLimit, s.SampledAt = b.Failed, b.CountLimit, b.SampledAt
@@ -93,17 +99,18 @@ func Summarize(relay *v1alpha1.OutboxRelay, now time.Time) Summary {
 	return s
 }
 
-// withoutOldNumbers keeps only FAILED events, which stay until a repair. The rest of an old sample
-// says nothing about now.
+// withoutOldNumbers clears the figures of an outdated sample. It keeps a count of FAILED events,
+// because they stay FAILED until someone repairs them.
 func (s Summary) withoutOldNumbers() Summary {
-	s.AgeSeconds, s.Waiting, s.Blocked, s.BlockedBy, s.OldestUnsentSeconds, s.Estimated, s.EventsPerSecond = nil, nil, nil, nil, nil, nil, nil
+	s.AgeSeconds, s.OldestUnsentSeconds, s.EventsPerSecond = nil, nil, nil
+	s.Waiting, s.Blocked, s.BlockedBy, s.Estimated = nil, nil, nil, nil
 	if s.Failed != nil && *s.Failed == 0 {
 		s.Failed = nil
 	}
 	return s
 }
 
-// SortWorstFirst orders by state, and the fleets that are behind by how far.
+// SortWorstFirst sorts fleets by state, then by how far the backlog age is over its target.
 func SortWorstFirst(fleets []Summary) { slices.SortFunc(fleets, WorstFirst) }
 
 // WorstFirst is the comparison of SortWorstFirst.
@@ -112,7 +119,8 @@ func WorstFirst(a, b Summary) int {
 		strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
 }
 
-// overTarget is 1 for every fleet within its target, so that these keep their places.
+// overTarget returns the backlog age divided by its target. The result is at least 1, so that
+// fleets within their target do not keep swapping places in a list.
 func (s Summary) overTarget() float64 {
 	if s.AgeSeconds == nil {
 		return 1

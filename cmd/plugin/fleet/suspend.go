@@ -58,8 +58,8 @@ type stopProgress struct {
 	isScaledDown, arePodsGone bool
 }
 
-// readStop prefers Deployments and pods to the status, which needs an operator and does not count
-// terminating pods.
+// readStop reads whether the fleet's relays have stopped. It uses the status only if the user may
+// not list Deployments or pods, because the status needs an operator and omits terminating pods.
 func (c *Cluster) readStop(ctx context.Context, key client.ObjectKey) (stopProgress, error) {
 	relay, err := c.Get(ctx, key)
 	if apierrors.IsForbidden(err) {
@@ -87,11 +87,12 @@ func (c *Cluster) readStop(ctx context.Context, key client.ObjectKey) (stopProgr
 // isStopReported is true if the operator has seen the suspension, and counts no relay.
 func isStopReported(relay *v1alpha1.OutboxRelay) bool {
 	available := meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionAvailable)
-	return relay.Status.ObservedGeneration >= relay.Generation && ptr.Deref(relay.Status.Replicas, 0) == 0 &&
-		available != nil && available.Reason == conditions.ReasonSuspended
+	isStatusCurrent := relay.Status.ObservedGeneration >= relay.Generation
+	isSuspended := available != nil && available.Reason == conditions.ReasonSuspended
+	return isStatusCurrent && isSuspended && ptr.Deref(relay.Status.Replicas, 0) == 0
 }
 
-// obstacleToStop is empty while waiting may help.
+// obstacleToStop returns the reason why the relays will not stop, or "" if waiting may help.
 func (c *Cluster) obstacleToStop(ctx context.Context, stop stopProgress) string {
 	namespace := stop.relay.Namespace
 	switch {
@@ -112,7 +113,8 @@ func (s stopProgress) advice() string {
 	switch {
 	case s.isScaledDown:
 		return fmt.Sprintf("The relays' Deployment is scaled to zero, and a relay needs at most its lease plus 15 s to stop. "+
-			"If a pod stays longer, check its node and its owner with `kubectl describe pods%s`.", relaysOf(s.relay.Namespace, s.relay.Name))
+			"If a pod stays longer, check its node and its owner with `kubectl describe pods%s`.",
+			relaysOf(s.relay.Namespace, s.relay.Name))
 	case !s.relay.Spec.Suspend && decoding.Problem(s.relay) == "":
 		return "If Argo CD or Flux has undone the change, pause its sync, and suspend the fleet again."
 	default:
@@ -120,8 +122,8 @@ func (s stopProgress) advice() string {
 	}
 }
 
-// stopByHand selects by labels, because a Deployment of the expected name may belong to another
-// application.
+// stopByHand tells the user how to stop the relays with kubectl. The command selects by labels,
+// because a Deployment of the expected name may belong to another application.
 func stopByHand(namespace, name string) string {
 	return fmt.Sprintf("To stop the relays without the operator, run `kubectl scale deployment%s --replicas=0`.", relaysOf(namespace, name))
 }

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// answerTimeout is longer than the 30 s that an admission webhook may take.
+// answerTimeout limits the wait for the API server's response. It is longer than the 30 s that an
+// admission webhook may take.
 const answerTimeout = 40 * time.Second
 
 // timeoutTransport fails a request whose answer does not begin in time. rest.Config.Timeout would
@@ -20,7 +21,7 @@ type timeoutTransport struct {
 }
 
 func (t timeoutTransport) RoundTrip(request *http.Request) (*http.Response, error) {
-	if strings.HasSuffix(request.URL.Path, "/exec") { // It takes the connection over, and has execTimeout.
+	if strings.HasSuffix(request.URL.Path, "/exec") { // An exec upgrades the connection, and has its own timeout.
 		return t.next.RoundTrip(request)
 	}
 	ctx, cancel := context.WithCancel(request.Context())

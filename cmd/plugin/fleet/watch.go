@@ -48,8 +48,8 @@ func (c *Cluster) WatchReplay(ctx context.Context, key client.ObjectKey) <-chan 
 	return snapshots
 }
 
-// watcher is not an informer, because an informer hides a lost connection, and the user must learn
-// of it.
+// watcher lists and watches objects, and sends snapshots of them. An informer would hide a lost
+// connection, which the user must learn of.
 type watcher[T client.Object] struct {
 	cluster   *Cluster
 	emptyList client.ObjectList
@@ -76,7 +76,8 @@ func (w watcher[T]) run(ctx context.Context) {
 	}
 }
 
-// listAndWatch returns nil when the API server ends the watch, as it does after at most an hour.
+// listAndWatch sends a snapshot after the initial list and after each change. It returns nil when
+// the API server ends the watch, as it does after at most an hour.
 func (w watcher[T]) listAndWatch(ctx context.Context) error {
 	options := []client.ListOption{client.InNamespace(w.key.Namespace), client.MatchingLabelsSelector{Selector: w.selector}}
 	if w.key.Name != "" {
@@ -91,7 +92,8 @@ func (w watcher[T]) listAndWatch(ctx context.Context) error {
 		objects[client.ObjectKeyFromObject(item.(T))] = item.(T)
 		return nil
 	})
-	events, err := w.cluster.Client.Watch(ctx, list, append(options, &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: list.GetResourceVersion()}})...)
+	sinceList := &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: list.GetResourceVersion()}}
+	events, err := w.cluster.Client.Watch(ctx, list, append(options, sinceList)...)
 	if err != nil {
 		return err
 	}
@@ -101,7 +103,7 @@ func (w watcher[T]) listAndWatch(ctx context.Context) error {
 		event := <-events.ResultChan()
 		object, isObject := event.Object.(T)
 		switch {
-		case !isObject: // The next list reports the cause, if it lasts.
+		case !isObject: // The watch has ended. If an error persists, the next list reports it.
 			return nil
 		case event.Type == watch.Deleted:
 			delete(objects, client.ObjectKeyFromObject(object))

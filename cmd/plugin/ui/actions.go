@@ -16,13 +16,13 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-// request is about one fleet or one replay.
+// request is a parsed API request from the page, about one fleet or one replay.
 type request struct {
 	cluster *fleet.Cluster
 	key     client.ObjectKey
 	query   url.Values
 	body    struct {
-		// UID is that of the fleet that the tab shows.
+		// UID identifies the fleet that the browser tab shows.
 		UID     types.UID `json:"uid"`
 		Reason  string    `json:"reason"`
 		Pattern string    `json:"pattern"`
@@ -38,7 +38,11 @@ const actionTimeout = time.Minute
 // answer sends an action's result as JSON, or its error as a plain sentence.
 func (s *Server) answer(act action) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked := request{cluster: s.login.cluster(), key: client.ObjectKey{Namespace: r.PathValue("namespace"), Name: r.PathValue("name")}, query: r.URL.Query()}
+		asked := request{
+			cluster: s.login.cluster(),
+			key:     client.ObjectKey{Namespace: r.PathValue("namespace"), Name: r.PathValue("name")},
+			query:   r.URL.Query(),
+		}
 		if r.Method == http.MethodPost {
 			if err := json.NewDecoder(r.Body).Decode(&asked.body); err != nil {
 				http.Error(w, "the request cannot be read: "+err.Error(), http.StatusBadRequest)
@@ -59,8 +63,8 @@ func (s *Server) answer(act action) http.Handler {
 
 var errAnotherFleet = errors.New("this fleet was recreated after the page was loaded: reload the page")
 
-// onShownFleet protects a tab that has outlived its fleet, or the command, whose port may now serve
-// another cluster.
+// onShownFleet runs act only if the fleet still has the UID that the browser tab shows. The fleet
+// may have been recreated, or the port may now serve another cluster.
 func onShownFleet(act action) action {
 	return func(ctx context.Context, r request) (any, error) {
 		relay, err := r.cluster.Get(ctx, r.key)
@@ -74,7 +78,8 @@ func onShownFleet(act action) action {
 	}
 }
 
-// stopTimeout ends before actionTimeout, so that the dialog gets the advice.
+// stopTimeout limits the wait for suspended relays to stop. It is shorter than actionTimeout, so
+// that the dialog shows AwaitStop's advice instead of a bare timeout.
 const stopTimeout = 45 * time.Second
 
 func (s *Server) suspend(ctx context.Context, r request) (any, error) {
@@ -89,7 +94,11 @@ func resume(ctx context.Context, r request) (any, error) {
 }
 
 func startDryRun(ctx context.Context, r request) (any, error) {
-	repair := fleet.Repair{Selection: v1alpha1.ReplaySelection{ErrorPattern: r.body.Pattern}, Reason: r.body.Reason, Discard: r.body.Discard}
+	repair := fleet.Repair{
+		Selection: v1alpha1.ReplaySelection{ErrorPattern: r.body.Pattern},
+		Reason:    r.body.Reason,
+		Discard:   r.body.Discard,
+	}
 	if r.body.ID != "" {
 		repair.Selection.IDs = []string{r.body.ID}
 	}

@@ -14,15 +14,16 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-// section is a list with an error of its own: a user may see fleets, but not their pods.
+// section is a list on a fleet's page. It has its own error, because a user may be allowed to see
+// fleets but not their pods.
 type section[T any] struct {
 	health
 
 	Items []T `json:"items,omitempty"`
 }
 
-// watchFleet renders the second screen. Pods and replays are watched from when the fleet is first
-// seen until ctx ends.
+// watchFleet returns a function that renders the detail page of one fleet. Pods and replays are
+// watched from when the fleet is first seen until ctx ends.
 func (s *Server) watchFleet(ctx context.Context, key client.ObjectKey) func(time.Time) parts {
 	var pods, replays *mirror
 	return func(now time.Time) parts {
@@ -36,8 +37,12 @@ func (s *Server) watchFleet(ctx context.Context, key client.ObjectKey) func(time
 		}
 		summary := fleet.Summarize(relays[i], now).WithOperators(s.absentOperators()).WithFlags(s.adviceFlags)
 		return parts{
-			"cluster": cluster, "fleet": newRow(relays[i], summary), "scaling": relays[i].Status.Scaling,
-			"relays": relaySection(pods), "replays": replaySection(replays, key.Name), "undoWarning": fleet.UndoWarning(relays[i], "suspend"),
+			"cluster":     cluster,
+			"fleet":       newRow(relays[i], summary),
+			"scaling":     relays[i].Status.Scaling,
+			"relays":      relaySection(pods),
+			"replays":     replaySection(replays, key.Name),
+			"undoWarning": fleet.UndoWarning(relays[i], "suspend"),
 		}
 	}
 }
@@ -67,7 +72,7 @@ func relaySection(m *mirror) section[relayPod] {
 	return s
 }
 
-// replaySection lists the newest first.
+// replaySection lists the fleet's replays, the newest first.
 func replaySection(m *mirror, fleetName string) section[fleet.ReplaySummary] {
 	replays, health := read[v1alpha1.OutboxReplay](m)
 	s := section[fleet.ReplaySummary]{health: health}

@@ -23,7 +23,7 @@ const (
 
 type failedEvents struct {
 	Groups []*failedGroup `json:"groups,omitempty"`
-	// OnlyOldest is the number of grouped events, if there are more.
+	// OnlyOldest is set if there were too many events to group. It says how many were grouped.
 	OnlyOldest int `json:"onlyOldest,omitempty"`
 }
 
@@ -32,8 +32,8 @@ type failedGroup struct {
 	Pattern string    `json:"pattern"`
 	Count   int       `json:"count"`
 	Newest  time.Time `json:"newest,omitzero"`
-	// Blocked counts the events behind those of the group. Examples are the ids of those that block
-	// the most.
+	// Blocked counts the later events that this group blocks. Examples are the ids of the FAILED
+	// events that block the most.
 	Blocked  int64    `json:"blocked"`
 	Examples []string `json:"examples"`
 }
@@ -56,7 +56,7 @@ func (s *Server) failedEvent(ctx context.Context, r request) (any, error) {
 // recordSize is the part of an error that differs among records that are too large.
 var recordSize = regexp.MustCompile(`has \d+ bytes`)
 
-// groupByError lists the largest group first.
+// groupByError groups FAILED events by their error text, the largest group first.
 func groupByError(events []fleet.FailedEvent) (all failedEvents) {
 	if len(events) > maxGroupedEvents {
 		events, all.OnlyOldest = events[:maxGroupedEvents], maxGroupedEvents
@@ -83,9 +83,8 @@ func groupByError(events []fleet.FailedEvent) (all failedEvents) {
 	return all
 }
 
-// likePattern is the narrowest pattern that matches an error, with any size of the record. Relays
-// compare without an escape character, so a backslash is plain text, and the closest match for % is
-// _.
+// likePattern returns the narrowest LIKE pattern that matches an error, whatever record size it
+// names. Relays use LIKE without an escape character, so a literal "%" has to be matched by "_".
 func likePattern(text string) string {
 	pattern := []rune(recordSize.ReplaceAllString(strings.ReplaceAll(text, "%", "_"), "has % bytes"))
 	if len(pattern) > maxPatternLength {

@@ -10,7 +10,8 @@ import (
 // web pages in the user's browser, from using it.
 
 func refuseWithoutToken(w http.ResponseWriter, _ *http.Request) {
-	http.Error(w, "open the whole address that kubectl relayfleet ui has printed: it has a new token after each start", http.StatusForbidden)
+	http.Error(w, "open the whole address that kubectl relayfleet ui has printed: it has a new token after each start",
+		http.StatusForbidden)
 }
 
 // loopbackOnly stops DNS rebinding, where another site points its own name at 127.0.0.1.
@@ -24,7 +25,8 @@ func loopbackOnly(next http.Handler) http.Handler {
 	})
 }
 
-// sameOriginOnly checks reads like writes, because reads start watches and run commands in relays.
+// sameOriginOnly refuses cross-origin requests. That includes GET requests, because they start
+// watches and run commands in relays.
 func sameOriginOnly(next http.Handler) http.Handler {
 	protection := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -41,7 +43,8 @@ func sameOriginOnly(next http.Handler) http.Handler {
 func withSecurityHeaders(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
-		header.Set("Content-Security-Policy", "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
+		header.Set("Content-Security-Policy",
+			"default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
 		header.Set("Cross-Origin-Resource-Policy", "same-origin")
 		header.Set("X-Content-Type-Options", "nosniff")
 		header.Set("Referrer-Policy", "no-referrer")
@@ -52,7 +55,8 @@ func withSecurityHeaders(next http.Handler) http.Handler {
 
 const maxBodyBytes = 16 << 10
 
-// change guards an action that writes to the cluster. A form cannot send JSON's content type.
+// change returns the handler of an action that writes to the cluster. It enforces --read-only, and
+// requires the JSON content type, which a cross-site HTML form cannot send.
 func (s *Server) change(act action) http.Handler {
 	next := http.MaxBytesHandler(s.answer(act), maxBodyBytes)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

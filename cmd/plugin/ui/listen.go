@@ -17,7 +17,8 @@ func Listen(ctx context.Context, address string) (net.Listener, error) {
 		return nil, fmt.Errorf("--listen %q is not an address such as 127.0.0.1:8642", address)
 	}
 	if !isLoopback(host) {
-		return nil, fmt.Errorf("--listen %q is not a loopback address: the page has no TLS and acts with your rights, so use 127.0.0.1 or [::1]", address)
+		return nil, fmt.Errorf("--listen %q is not a loopback address: "+
+			"the page has no TLS and acts with your rights, so use 127.0.0.1 or [::1]", address)
 	}
 	if strings.EqualFold(host, "localhost") {
 		host = "127.0.0.1" // A resolver could answer with any address.
@@ -35,5 +36,5 @@ func Listen(ctx context.Context, address string) (net.Listener, error) {
 
 func isLoopback(host string) bool {
 	ip, err := netip.ParseAddr(host)
-	return err == nil && ip.IsLoopback() || strings.EqualFold(host, "localhost")
+	return strings.EqualFold(host, "localhost") || (err == nil && ip.IsLoopback())
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-// login is a connection that outlasts its credentials.
+// login holds the connection to the cluster, and replaces it when its credentials expire.
 type login struct {
 	connect func() (*fleet.Cluster, error)
 	current atomic.Pointer[fleet.Cluster]

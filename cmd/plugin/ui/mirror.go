@@ -29,10 +29,10 @@ type mirror struct {
 	health health
 }
 
-// health says whether a copy can be trusted.
+// health says whether a mirror is loaded and up to date.
 type health struct {
 	Loaded bool `json:"loaded"`
-	// Error says why the copy is not live.
+	// Error says why the mirror gets no updates.
 	Error string `json:"error,omitempty"`
 }
 
@@ -67,7 +67,8 @@ func customSource(l *login, namespace string, selector labels.Selector, empty cl
 	return source{
 		list: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 			list := empty.DeepCopyObject().(client.ObjectList)
-			return list, l.cluster().Client.List(ctx, list, &client.ListOptions{Namespace: namespace, LabelSelector: selector, Raw: &options})
+			selected := &client.ListOptions{Namespace: namespace, LabelSelector: selector, Raw: &options}
+			return list, l.cluster().Client.List(ctx, list, selected)
 		},
 		watch: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
 			return l.cluster().Client.Watch(ctx, empty, &client.ListOptions{Namespace: namespace, LabelSelector: selector, Raw: &options})
@@ -101,13 +102,13 @@ func startMirror(ctx context.Context, l *login, kind runtime.Object, from source
 	return m
 }
 
-// watchPatience is how long a copy counts as live without a watch.
+// watchPatience is how long opening a watch may take before the mirror reports an error.
 const watchPatience = 5 * time.Second
 
 var errNoAnswer = errors.New("the cluster cannot be reached: connections to it are closed, or get no answer")
 
-// openWatch reports what client-go hides. That retries a closed or silent connection for minutes,
-// and then returns an empty watch without an error.
+// openWatch opens a watch, and reports errNoAnswer if the cluster does not respond. On its own,
+// client-go retries for minutes, and then returns an empty watch without an error.
 func (m *mirror) openWatch(ctx context.Context, from source, options metav1.ListOptions) (watch.Interface, error) {
 	reported := make(chan struct{})
 	late := time.AfterFunc(watchPatience, func() {

@@ -11,32 +11,34 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-// row is a fleet on either screen.
+// row is the data of one fleet, for the overview and the detail page.
 type row struct {
 	fleet.Summary
 
 	UID     types.UID               `json:"uid"`
 	History []v1alpha1.HistoryPoint `json:"history,omitempty"`
-	// Totals are those in which the fleet counts. Its state names only the worst of them.
+	// Totals says in which of the overview's counters, such as "behind", the fleet is included.
+	// There can be several, whereas State names only the worst problem.
 	Totals map[string]bool `json:"totals"`
 }
 
 func newRow(relay *v1alpha1.OutboxRelay, summary fleet.Summary) row {
 	conditions := relay.Status.Conditions
-	// A suspended fleet is expected to stand still.
+	// False conditions are normal for a suspended fleet, so they do not count.
 	isFalse := func(names ...string) bool {
 		return !relay.Spec.Suspend && slices.ContainsFunc(names, func(t string) bool { return meta.IsStatusConditionFalse(conditions, t) })
 	}
 	return row{Summary: summary, UID: relay.UID, History: relay.Status.History, Totals: map[string]bool{
-		"not-ready": isFalse(v1alpha1.ConditionReady, v1alpha1.ConditionAvailable) || summary.State == fleet.Stalled || summary.State == fleet.NotReady,
-		"behind":    isFalse(v1alpha1.ConditionBacklogWithinTarget) || summary.State == fleet.Behind,
-		"failed":    summary.Failed != nil && *summary.Failed > 0,
+		"not-ready": isFalse(v1alpha1.ConditionReady, v1alpha1.ConditionAvailable) ||
+			summary.State == fleet.Stalled || summary.State == fleet.NotReady,
+		"behind": isFalse(v1alpha1.ConditionBacklogWithinTarget) || summary.State == fleet.Behind,
+		"failed": summary.Failed != nil && *summary.Failed > 0,
 		"outage": isFalse(v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaValid, v1alpha1.ConditionBrokerReachable,
 			v1alpha1.ConditionSchemaRegistryReachable, v1alpha1.ConditionPublishing) || summary.State == fleet.Outage,
 	}}
 }
 
-// overview is the first screen: a part for each fleet, named NAMESPACE/NAME, and their order.
+// overview renders the list of fleets: a part named NAMESPACE/NAME for each, and their order.
 func (s *Server) overview(now time.Time) parts {
 	relays, cluster := read[v1alpha1.OutboxRelay](s.fleets...)
 	all := parts{"cluster": cluster, "states": fleet.States}

@@ -28,8 +28,8 @@ type Options struct {
 	// Connect reads the kubeconfig. It is called again when the login has expired.
 	Connect  func() (*fleet.Cluster, error)
 	BasePath string
-	// Token, if set, is the last part of the page's path. A cookie would also go to other users'
-	// servers on localhost.
+	// Token, if set, is a secret that forms the last part of the page's path. It is not a cookie,
+	// because browsers would also send that to other users' servers on localhost.
 	Token    string
 	ReadOnly bool
 	// Flags are added to the kubectl commands that the page shows.
@@ -41,13 +41,14 @@ type Server struct {
 	options Options
 	login   *login
 	scope   fleet.Scope
-	// adviceFlags name the context too, because the user's terminal may have moved on to another.
+	// adviceFlags are added to suggested commands. They include --context, because the user may
+	// switch contexts while the page is open.
 	adviceFlags []string
 	// fleets has one mirror for each namespace of the scope. All tabs share them.
 	fleets          []*mirror
 	absentOperators func() fleet.AbsentOperators
-	// failedEvents is a field because the API server of the tests has no kubelet to run a command in a
-	// pod.
+	// failedEvents lists FAILED events. Tests replace it, because their API server has no kubelet
+	// to run a command in a pod.
 	failedEvents func(*fleet.Cluster, context.Context, client.ObjectKey, fleet.FailedFilter) ([]fleet.FailedEvent, error)
 }
 

@@ -11,7 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// parts is what a tab shows, by name. Only the parts that have changed are sent.
+// parts is the data that a browser tab shows, split into named pieces. Only the parts that have
+// changed are sent.
 type parts map[string]any
 
 // stream sends server-sent events: first every part, then the changes, with null for a part that is
@@ -41,7 +42,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// sentParts is what a tab already has.
+// sentParts holds the JSON of each part as it was last sent to a browser tab.
 type sentParts map[string][]byte
 
 func (sent sentParts) update(w http.ResponseWriter, current parts) error {
