@@ -57,8 +57,9 @@ func (c Caps) byOperator(d Decision) Decision {
 		return d
 	}
 	d.Desired, d.Recommended = c.Operator, c.uncapped(d)
-	// An equally low maxReplicas is reported as the user's limit.
-	if d.Recommended > c.Operator && (d.Reason == Manual || c.MaxReplicas > c.Operator) {
+	// If maxReplicas is just as low, that limit is reported instead of the operator's.
+	specAllowsMore := d.Reason == Manual || c.MaxReplicas > c.Operator
+	if d.Recommended > c.Operator && specAllowsMore {
 		if d.LimitedBy == "" {
 			d.Message += "; the operator limits each fleet to " + relays(c.Operator)
 		}
@@ -67,7 +68,8 @@ func (c Caps) byOperator(d Decision) Decision {
 	return d
 }
 
-// byShards exists because a relay without a shard only uses up connections.
+// byShards caps the size at the number of shards, because a relay without a shard only uses up
+// connections.
 func (c Caps) byShards(d Decision) Decision {
 	if c.Shards == 0 || d.Desired < c.Shards {
 		return d
@@ -121,7 +123,8 @@ func (p Policy) forWholeShards(load float64) float64 {
 	return shards / max(1, math.Floor(shards/load))
 }
 
-// serialUnit names what only one relay at a time can publish.
+// serialUnit returns the word that messages use for the unit of ordering, "shard" or "key". Only
+// one relay at a time can publish such a unit.
 func (p Policy) serialUnit() string {
 	if p.Shards > 0 {
 		return "shard"

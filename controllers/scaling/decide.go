@@ -19,17 +19,25 @@ type Decision struct {
 }
 
 const (
-	// lowPercent of the target is the age below which the fleet may be too large.
+	// lowPercent is the backlog age, in percent of the target, below which the fleet may shrink. A
+	// higher value frees relays sooner, but makes it likelier that the fleet has to grow again.
 	lowPercent = 30
-	// tolerancePercent is the ignored excess of age over target, and of arrivals over throughput.
+	// tolerancePercent is how far the age may exceed the target, or arrivals the throughput, before
+	// that counts. A higher value ignores more noise, but reacts later to real load.
 	tolerancePercent = 10
-	// minStepUp is how many relays a full step up may add; a larger fleet may double.
+	// minStepUp is how many relays a full scale-up may add even if that more than doubles the fleet.
+	// With a higher value a small fleet catches up in fewer steps, but can overshoot further.
 	minStepUp = 4
-	// nearLimitPercent of their capacity is what relays publish at most if they share a bottleneck.
+	// nearLimitPercent is the share of their learned capacity below which relays are assumed to share
+	// a bottleneck, so that the fleet grows by only half. A higher value protects a saturated database
+	// sooner, but slows growth after a mere dip. forgetLowCapacity also assumes that a relay can
+	// easily sustain this share.
 	nearLimitPercent = 70
-	// stepDownDivisor makes a step down a quarter of the fleet, at least one.
+	// stepDownDivisor limits a scale-down to a quarter of the fleet, or one relay if that is more.
+	// Larger steps free relays sooner, but cause more backlog if they go too far.
 	stepDownDivisor = 4
-	// assumedStartUp is used until a relay's startup time has been measured.
+	// assumedStartUp is a relay's startup time until one has been measured. A longer time adds relays
+	// earlier for a rising load, but more often without need.
 	assumedStartUp = 20 * time.Second
 )
 
@@ -98,7 +106,7 @@ func (in input) sizeForLoad() int32 {
 	switch {
 	case in.reverts():
 		return in.history.RevertTo
-	case in.required > in.current && (in.policy.overTarget(age) || in.willExceedTarget()) && !in.drainsWithin(in.allowedDrain()):
+	case in.required > in.current && in.backlogNeedsMoreRelays():
 		return min(in.required, in.largestStep())
 	case in.required < in.current && in.current > in.policy.MinReplicas && in.policy.low(age):
 		return max(stepDown(in.current), in.required)
@@ -107,9 +115,18 @@ func (in input) sizeForLoad() int32 {
 	}
 }
 
-// allowedDrain lets a fleet that has begun to grow for a backlog go on to the planned size.
+// backlogNeedsMoreRelays reports whether the age is over the target or soon will be, and the
+// current relays cannot clear the backlog in time.
+func (in input) backlogNeedsMoreRelays() bool {
+	missesTarget := in.policy.overTarget(Point{Age: in.sample.Backlog.age()}) || in.willExceedTarget()
+	return missesTarget && !in.drainsWithin(in.allowedDrain())
+}
+
+// allowedDrain returns how long the backlog may take to clear without a scale-up. That is normally
+// CatchUp. Once the fleet has grown for this backlog, it is the shorter plannedDrain, so that the
+// fleet goes on to the planned size.
 func (in input) allowedDrain() time.Duration {
-	if h := in.history; h.hasScaledForBacklog() && !h.wasLowered() && in.current < in.policy.maxSize() {
+	if h := in.history; h.hasScaledForBacklog() && !h.wasScaledDown() && in.current < in.policy.maxSize() {
 		return in.policy.plannedDrain()
 	}
 	return in.policy.CatchUp
@@ -120,9 +137,9 @@ func (in input) drainsWithin(d time.Duration) bool {
 	return drains && left <= d
 }
 
-// largestStep lets a backlog alone only double the fleet at first. The backlog can wait for a
-// second step, and the capacity of one relay does not say that several have as much each: they may
-// share a link, which too many of them congest.
+// largestStep returns the largest size that the next scale-up may reach. The first step for a
+// backlog only doubles the fleet, unless arrivals exceed its capacity. A backlog can wait for a
+// second step, and too many relays may congest a link that they share.
 func (in input) largestStep() int32 {
 	h := in.history
 	switch {
@@ -130,7 +147,7 @@ func (in input) largestStep() int32 {
 		return 2 * in.current
 	case !h.hasScaledForBacklog(), in.policy.Ineffective == Ignore:
 		return stepUp(in.current)
-	case h.wasLowered() && h.From > in.current: // The relays of a revert come back before any others.
+	case h.wasScaledDown() && h.From > in.current: // After a revert, first return to the size before it.
 		return min(h.From, stepUp(in.current))
 	case h.capacity(in.now, in.policy, in.sample) < h.PerRelay*nearLimitPercent/100:
 		return in.current + max(1, in.current/2)
@@ -143,15 +160,20 @@ func (in input) largestStep() int32 {
 // MinReplicas and when the block expires.
 func (in input) reverts() bool {
 	h := in.history
-	return h.RevertTo > 0 && h.RevertTo < in.current && in.current > in.policy.MinReplicas && in.now.Before(h.BlockedUntil)
+	isRevertPending := h.RevertTo > 0 && h.RevertTo < in.current
+	return isRevertPending && in.current > in.policy.MinReplicas && in.now.Before(h.BlockedUntil)
 }
 
 // willExceedTarget predicts whether the age will exceed the target before relays added at the next
 // poll are ready. While the fleet falls behind, the age grows by 1 - published/arrivals per second.
+// Predictions start at a quarter of the target: earlier ones would gain time, but also react to
+// brief peaks.
 func (in input) willExceedTarget() bool {
 	l, target := in.load, in.policy.TargetBacklogAge
 	age := in.sample.Backlog.age()
-	if in.history.PerRelay == 0 || !l.known || l.mayBeBurst || l.arrivals*100 <= l.published*(100+tolerancePercent) || age <= target/4 {
+	hasReliableRates := in.history.PerRelay != 0 && l.known && !l.mayBeBurst
+	matchesArrivals := l.arrivals*100 <= l.published*(100+tolerancePercent)
+	if !hasReliableRates || matchesArrivals || age <= target/4 {
 		return false
 	}
 	ahead := in.history.StartUp
@@ -190,8 +212,9 @@ func (in input) change() verdict {
 	}
 }
 
-// stay explains a size that fits the load. Its reason is WithinTarget only if no row has waited for
-// longer than the target, and CatchingUp only if the backlog clears within CatchUp.
+// stay returns the verdict when the load calls for no change of size. Its reason is WithinTarget
+// only if no row has waited for a relay for longer than the target, and CatchingUp only if the
+// backlog clears within CatchUp.
 func (in input) stay() verdict {
 	b := in.sample.Backlog
 	switch isWithinTarget := b.OldestEligibleAge <= in.policy.TargetBacklogAge; {
@@ -218,14 +241,15 @@ func (in input) recommend(size int32, reason Reason, format string, args ...any)
 	return verdict{size, reason, fmt.Sprintf(format, args...)}
 }
 
-// explain puts the backlog figures after the conclusion, which a narrow view must not cut off. They
-// are those of the decision: a burst is no arrival rate, and a larger size is named only if the
-// fleet is on its way there.
+// explain returns the verdict's message followed by the figures that the decision used. The figures
+// come last, because a narrow view may cut the message off. A required size above the recommended
+// one appears only if the fleet is growing toward it.
 func (in input) explain(v verdict) string {
 	if !in.hasLoad() {
 		return v.message
 	}
-	facts := fmt.Sprintf("backlog age %s, target %s", seconds(max(0, in.sample.Backlog.OldestEligibleAge)), seconds(in.policy.TargetBacklogAge))
+	facts := fmt.Sprintf("backlog age %s, target %s",
+		seconds(max(0, in.sample.Backlog.OldestEligibleAge)), seconds(in.policy.TargetBacklogAge))
 	if in.load.known {
 		published := in.load.published
 		if !in.history.BehindSince.IsZero() {
@@ -233,7 +257,10 @@ func (in input) explain(v verdict) string {
 		}
 		facts += fmt.Sprintf("; %.0f events/min arrive and %.0f are published", in.load.recentArrivals*60, published*60)
 	}
-	if in.load.known && in.history.PerRelay > 0 && (in.required <= v.recommended || in.grows() && !in.sample.isLimited()) {
+	isRequiredMeasured := in.load.known && in.history.PerRelay > 0
+	isFreeToGrow := in.grows() && !in.sample.isLimited()
+	headsForRequired := in.required <= v.recommended || isFreeToGrow
+	if isRequiredMeasured && headsForRequired {
 		facts += fmt.Sprintf("; this load needs %s", relays(in.required))
 	}
 	return v.message + " (" + facts + ")"
@@ -249,7 +276,7 @@ func quantity(n int64, singular, plural string) string {
 	return fmt.Sprintf("%d %s", n, plural)
 }
 
-// seconds rounds, so that messages do not change with every sample.
+// seconds formats a duration in whole seconds, so that messages do not change with every sample.
 func seconds(d time.Duration) string {
 	return fmt.Sprintf("%d s", int64(d.Round(time.Second)/time.Second))
 }

@@ -14,34 +14,44 @@ import (
 // not become the baseline, because any step would then seem to help.
 
 const (
-	// minEffectPercent is the share of the expected throughput gain that more relays must achieve.
+	// minEffectPercent is the share of the expected throughput gain that added relays must achieve to
+	// count as effective. A higher value wastes fewer relays, but reverts steps that help a little.
 	minEffectPercent = 25
-	// clearEffectPercent is the share that ends the evaluation early. It is higher, so that noise does
-	// not pass for a gain.
+	// clearEffectPercent is the share of the expected gain that ends the evaluation early. A lower
+	// value allows the next step sooner, but mistakes more noise for a gain.
 	clearEffectPercent = 50
-	// chancePercent is a gain that noise can feign. A step that is too small to gain much more has to
-	// achieve smallStepPercent of the expected gain instead.
-	chancePercent    = 30
+	// noisePercent is the rise in throughput below which a gain may be only noise. A higher value
+	// keeps fewer useless relays, but holds more real gains to the stricter smallStepPercent. Both
+	// were introduced together with the ±15% noise in the simulator's random histories.
+	noisePercent = 30
+	// smallStepPercent is the share of the expected gain that a step must achieve if its gain is below
+	// noisePercent. A higher value rejects more noise, but also more small steps that helped.
 	smallStepPercent = 66
-	// leftByOutages is the share of its throughput that a fleet is assumed to keep while outages
-	// recur. It applies if only the smaller size of a change was measured with outages, whose absence
-	// would otherwise pass for the effect of relays.
-	leftByOutages = 0.6
+	// outageThroughputShare is the share of its throughput that a fleet is assumed to keep while
+	// outages recur. If only the smaller size of a change was measured with outages, the larger size's
+	// throughput is multiplied by it to make the two comparable. A higher value credits the relays
+	// with the end of the outages, and a lower one reverts steps that helped.
+	outageThroughputShare = 0.6
 	// judgedWindows is the number of rate windows after which a scale-up can count as ineffective.
+	// More windows keep useless relays longer. The rule comes from the simulator, where one slow
+	// minute otherwise reverts a good step.
 	judgedWindows = 3
-	// unsteadyWindows is the number of rate windows whose best one stands in for a steady one while
-	// gaps recur.
+	// unsteadyWindows is how many rate windows of good samples make a baseline when gaps are so
+	// frequent that no window is steady. More windows give a truer baseline, but delay the scale-up.
 	unsteadyWindows = 2
-	// shiftPercent is the change of a relay's speed between two samples that is more than noise, if
-	// they are shiftInterval apart.
-	shiftPercent  = 12
+	// shiftPercent is the change in a relay's speed that makes the rates unsteady. A lower value keeps
+	// more slowdowns out of the baseline, but lets noise delay scale-ups.
+	shiftPercent = 12
+	// shiftInterval is the minimum time between two samples whose speeds are compared. A longer one
+	// detects more gradual changes, but keeps the rates unsteady for longer after each.
 	shiftInterval = 10 * time.Second
-	// scaleUpBlockDuration follows an ineffective scale-up.
+	// scaleUpBlockDuration is how long the fleet may not grow after an ineffective scale-up. A longer
+	// block disturbs a saturated database less often, but prolongs the backlog after a wrong verdict.
 	scaleUpBlockDuration = 30 * time.Minute
 )
 
-// Measurement sums up the good samples in which the fleet was over its target, on both sides of any
-// gap.
+// Measurement summarizes the throughput of a fleet that is over its target. A missing sample or an
+// outage is skipped, and does not restart the measurement.
 type Measurement struct {
 	// For is the time that the samples cover, and Best their highest throughput.
 	For  time.Duration
@@ -50,46 +60,59 @@ type Measurement struct {
 	BestBeforeOutage float64
 }
 
-// measure adds a sample that was taken some time after the previous one.
+// measure adds the sample to h.Measured if it shows the fleet's maximum throughput, and notes when
+// the rates become unsteady. interval is the time since the previous sample.
 func (h History) measure(policy Policy, sample Sample, interval time.Duration) History {
 	b := sample.Backlog
 	switch isBehind := !h.BehindSince.IsZero(); {
 	case isBehind && h.hasShifted(sample):
 		h = h.unsteadyUntil(b.At.Add(rateWindow))
-	case !isBehind && b.isAlwaysBusy(): // The busy rate is that of the arrivals, and will dilute that of a backlog.
+	case !isBehind && b.isAlwaysBusy():
+		// Relays that are busy without a backlog publish only what arrives. That low rate would distort
+		// the first minute of a backlog.
 		h = h.unsteadyUntil(b.At.Add(policy.poll() + rateWindow))
 	}
 	// The short backlogs that follow pauses in publishing must not add up to a baseline, because each
 	// of their rates includes such a pause.
-	if h.BaselineRate == 0 && (h.isSteady(b.At) || h.BehindSince.IsZero()) {
+	isEvaluating := h.BaselineRate != 0
+	isUnsteadyBacklog := !h.isSteady(b.At) && !h.BehindSince.IsZero()
+	if !isEvaluating && !isUnsteadyBacklog {
 		h.Measured = Measurement{}
 	}
-	// Spares are removed by a scale-down if the age is low, and otherwise only by a verdict.
+	// Added relays that stay spares are judged even within the target. Unless the age is low, no
+	// ordinary scale-down would remove them.
 	isWasted := h.hasOnlyAddedSpares(sample) && b.age() >= policy.lowAge()
-	counts, mixesSizes := policy.showsLimit(sample) || isWasted, h.wasLowered() && !h.coversOneSize(b.At)
-	if !counts || mixesSizes {
+	isEvidence := policy.isSaturated(sample) || isWasted
+	includesLargerSize := h.wasScaledDown() && !h.coversOneSize(b.At)
+	if !isEvidence || includesLargerSize {
 		return h
 	}
-	h.Measured.For += min(interval, policy.MaxSampleAge/2) // A longer interval has a gap.
+	h.Measured.For += min(interval, policy.MaxSampleAge/2) // A longer interval means that a sample was missed.
 	if h.coversOneSize(b.At) {
 		h.Measured.Best = max(h.Measured.Best, b.throughput())
 	}
 	return h
 }
 
-// showsLimit is true if the fleet publishes as much as it can, and that is not enough. Relays that
-// are still spares then cannot help, as with a backlog in one shard.
-func (p Policy) showsLimit(s Sample) bool {
-	return s.allReady() && !s.isLimited() && s.Backlog.age() > p.TargetBacklogAge && s.Backlog.throughput() > 0
+// isSaturated reports whether the fleet publishes as fast as it can and is still over its target.
+// That includes a fleet with spares, which cannot help with a backlog in one shard.
+func (p Policy) isSaturated(s Sample) bool {
+	isUnhindered := s.allReady() && !s.isLimited()
+	return isUnhindered && s.Backlog.age() > p.TargetBacklogAge && s.Backlog.throughput() > 0
 }
 
 // hasOnlyAddedSpares is true if a scale-up awaits its verdict, and no more relays have shards than
 // the fleet had before it.
 func (h History) hasOnlyAddedSpares(s Sample) bool {
-	return h.BaselineRate > 0 && !h.wasLowered() && s.allReady() && s.Spares > 0 && *s.Ready-s.Spares <= h.From
+	isEvaluatingScaleUp := h.BaselineRate > 0 && !h.wasScaledDown()
+	if !isEvaluatingScaleUp || !s.allReady() {
+		return false
+	}
+	return s.Spares > 0 && *s.Ready-s.Spares <= h.From
 }
 
-// isSteady is false if the rate window that ends then has a gap, or mixes two speeds.
+// isSteady reports whether the rate window that ends at the given time is free of gaps in the
+// samples and of sudden changes in the relays' speed.
 func (h History) isSteady(at time.Time) bool { return !at.Before(h.SteadyAt) }
 
 func (h History) hasRecurringOutages(at time.Time) bool {
@@ -103,17 +126,21 @@ func (h History) unsteadyUntil(at time.Time) History {
 	return h
 }
 
-// coversOneSize is false if the size has changed in the rate window that ends then.
+// coversOneSize reports whether the fleet kept its size throughout the rate window that ends at the
+// given time.
 func (h History) coversOneSize(at time.Time) bool { return at.Sub(h.LastScale) >= rateWindow }
 
-// hasShifted notices a slowdown, a recovery, and a pause in publishing that no relay has reported.
-// A rise means nothing if the relays were not busy, or if a known gap is leaving the rate window.
+// hasShifted reports whether the relays' speed has suddenly changed, as in a slowdown, a recovery
+// or an unreported outage. A rise is ignored if the relays were not busy before, or if the rate is
+// only recovering from a known gap.
 func (h History) hasShifted(sample Sample) bool {
 	isLower := func(a, b float64) bool { return a < b*(100-shiftPercent)/100 }
 	for _, p := range slices.Backward(h.Points) {
 		if sample.Backlog.At.Sub(p.At) >= shiftInterval {
-			countsRise := p.WasBusy && (h.isSteady(p.At) || p.Speed == 0)
-			return isLower(sample.speed(), p.Speed) || countsRise && isLower(p.Speed, sample.speed())
+			wasComparable := h.isSteady(p.At) || p.Speed == 0
+			hasSpedUp := p.WasBusy && wasComparable && isLower(p.Speed, sample.speed())
+			hasSlowedDown := isLower(sample.speed(), p.Speed)
+			return hasSlowedDown || hasSpedUp
 		}
 	}
 	return false
@@ -133,15 +160,18 @@ func (h History) throughput(sample Sample) (rate float64, isKnown bool) {
 	if !h.isSteady(b.At) {
 		return max(rate, h.Measured.Best), h.Measured.For >= unsteadyWindows*rateWindow
 	}
-	if b.Busy == nil { // Nothing corrects the rate for the time in which new relays were starting.
-		return rate, rate > 0 && (h.wasLowered() || h.coversOneSize(b.At.Add(-h.StartUp)))
+	if b.Busy == nil { // Without busy time, the rate is too low while it covers the startup of new relays.
+		excludesStartUp := h.wasScaledDown() || h.coversOneSize(b.At.Add(-h.StartUp))
+		return rate, rate > 0 && excludesStartUp
 	}
-	// Rows that arrive old can ask for a step before the relays have shown what they can do.
-	return rate, rate > 0 && (b.wasBusy() || h.isLongBehind(b.At))
+	// A high age alone does not prove full load, because rows can be inserted with old timestamps.
+	wasFullyLoaded := b.wasBusy() || h.isLongBehind(b.At)
+	return rate, rate > 0 && wasFullyLoaded
 }
 
-// publishedWhileBehind takes the time before a young backlog out of the rate of relays that report
-// no busy time. It is 0 for any other backlog.
+// publishedWhileBehind estimates the events per second since the backlog began, for relays that
+// report no busy time. Their one-minute average also covers the quiet time before the backlog. The
+// result is 0 without a backlog, or if it is older than a minute.
 func (h History) publishedWhileBehind(sample Sample) float64 {
 	b := sample.Backlog
 	next := slices.IndexFunc(h.Points, func(p Point) bool { return p.At.After(h.BehindSince) })
@@ -152,24 +182,26 @@ func (h History) publishedWhileBehind(sample Sample) float64 {
 	return before + (b.published()-before)*rateWindow.Seconds()/max(b.At.Sub(h.BehindSince), rateWindow/4).Seconds()
 }
 
-// judge runs for every good sample from a scale-up or a revert until its verdict. If relays are to
-// be removed, it goes on until that happens, because a long cooldown can delay their removal.
+// judge evaluates whether the last scale-up or revert changed the throughput. After an ineffective
+// scale-up it blocks growth, and requests a revert if the policy says so. The evaluation continues
+// until the revert happens, because a long cooldown can delay it.
 func (h History) judge(now time.Time, policy Policy, sample Sample) History {
+	hasRevertLapsed := h.RevertTo > 0 && !now.Before(h.BlockedUntil)
 	switch {
 	case h.BaselineRate <= 0:
 		return h
-	case policy.Ineffective == Ignore, h.RevertTo > 0 && !now.Before(h.BlockedUntil), h.hasKeptUp(now, policy):
-		return h.withoutVerdict()
+	case policy.Ineffective == Ignore, hasRevertLapsed, h.hasKeptUp(now, policy):
+		return h.endEvaluation()
 	}
 	effect, isOver := h.effectPercent(policy, sample), h.Measured.For >= judgedWindows*rateWindow
 	switch {
 	case effect >= clearEffectPercent, isOver && effect >= minEffectPercent:
-		h.BlockedUntil = time.Time{} // This also lets a fleet take back the relays of a revert.
-		return h.withoutVerdict()
+		h.BlockedUntil = time.Time{} // If a revert has cost throughput, the fleet may grow again at once.
+		return h.endEvaluation()
 	case !isOver, h.RevertTo > 0:
 		return h
-	case h.wasLowered():
-		return h.withoutVerdict()
+	case h.wasScaledDown():
+		return h.endEvaluation()
 	}
 	h.BlockedUntil = now.Add(scaleUpBlockDuration)
 	if policy.Ineffective == Revert {
@@ -180,14 +212,15 @@ func (h History) judge(now time.Time, policy Policy, sample Sample) History {
 	return h
 }
 
-// hasKeptUp ends an evaluation whose baseline may be outdated before the next backlog.
+// hasKeptUp reports whether the fleet has stayed within its target for long enough to drop the
+// evaluation of the last change. The baseline could be outdated by the next backlog.
 func (h History) hasKeptUp(now time.Time, policy Policy) bool {
 	isWithinTarget := func(p Point) bool { return p.Age <= policy.TargetBacklogAge && p.At.After(h.LastScale) }
 	return h.heldFor(now, policy, isWithinTarget) >= max(policy.ScaleDownWindow, judgedWindows*rateWindow)
 }
 
-// withoutVerdict ends the evaluation, and withdraws a verdict that has not been carried out.
-func (h History) withoutVerdict() History {
+// endEvaluation ends the evaluation of the last change, and cancels a pending revert.
+func (h History) endEvaluation() History {
 	if h.RevertTo > 0 {
 		h.RevertTo, h.BlockedUntil = 0, time.Time{}
 	}
@@ -195,21 +228,23 @@ func (h History) withoutVerdict() History {
 	return h
 }
 
-// effectPercent is what the larger size of the last change has gained over the smaller one, as far
-// as the samples prove it. At 100, each further relay publishes as much as one of the others.
+// effectPercent returns the throughput that the larger size of the last change gains over the
+// smaller one, in percent of the expected gain. At 100, each added relay publishes as much as an
+// old one. It is 0 if the samples prove no gain.
 func (h History) effectPercent(policy Policy, sample Sample) float64 {
 	best := max(h.Measured.Best, sample.Backlog.throughput())
 	_, isKnown := h.throughput(sample)
+	isMaximumMeasured := isKnown && policy.isSaturated(sample) && h.Measured.For >= rateWindow
 	var ratio float64
 	switch {
-	case h.wasLowered() && isKnown && policy.showsLimit(sample) && h.Measured.For >= rateWindow:
+	case h.wasScaledDown() && isMaximumMeasured:
 		ratio = h.BaselineRate / best
 		if h.hasRecurringOutages(sample.Backlog.At) && !h.BaselineHasOutages {
-			ratio *= leftByOutages
+			ratio *= outageThroughputShare
 		}
-	case !h.wasLowered() && sample.Ready != nil && *sample.Ready-sample.Spares > h.From:
+	case !h.wasScaledDown() && sample.Ready != nil && *sample.Ready-sample.Spares > h.From:
 		if h.BaselineHasOutages { // The outages may have ended.
-			best = max(h.Measured.BestBeforeOutage, best*leftByOutages)
+			best = max(h.Measured.BestBeforeOutage, best*outageThroughputShare)
 		}
 		ratio = best / h.BaselineRate
 	default:
@@ -218,10 +253,10 @@ func (h History) effectPercent(policy Policy, sample Sample) float64 {
 	fewer, more := max(1, min(h.From, h.To)), max(h.From, h.To)
 	gain := 100 * (ratio - 1)
 	effect := gain * float64(fewer) / float64(max(1, more-fewer))
-	if gain < chancePercent && effect < smallStepPercent {
+	if gain < noisePercent && effect < smallStepPercent {
 		return 0
 	}
 	return effect
 }
 
-func (h History) wasLowered() bool { return h.To < h.From }
+func (h History) wasScaledDown() bool { return h.To < h.From }

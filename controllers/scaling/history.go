@@ -24,8 +24,8 @@ type History struct {
 	StartUp  time.Duration
 	// PerRelay is the events per second of one busy relay, or 0 if not measured yet.
 	PerRelay float64
-	// WithEase is the most events per second that a relay has been seen to manage with time to
-	// spare. PlausibleAt is when PerRelay was last at least that.
+	// WithEase is the highest rate, in events per second, that one relay is known to sustain with time
+	// to spare. PlausibleAt is when PerRelay was last at least that high.
 	WithEase    float64
 	PlausibleAt time.Time
 	// BehindSince is when the present backlog began, or zero if the fleet keeps up.
@@ -33,8 +33,8 @@ type History struct {
 	// SteadyAt is when the rates will be free of the last gap in the samples, or of the last shift in
 	// the relays' speed.
 	SteadyAt time.Time
-	// Measured begins at the last change while that awaits its verdict, and otherwise at the last
-	// sample that was steady or had no backlog.
+	// Measured is the throughput seen since the last change of size, while that change is being
+	// evaluated. Otherwise it restarts with each sample that is steady or has no backlog.
 	Measured Measurement
 	// BaselineRate is the fleet's events per second before the last scale-up or revert. It is 0 once
 	// that change has been judged. BaselineHasOutages is set if recurring outages may have lowered it.
@@ -46,7 +46,7 @@ type History struct {
 	BlockedUntil time.Time
 	// Counted is the backlog size at the last sample.
 	Counted Count
-	// Points covers the longest window, oldest first.
+	// Points holds the recent samples, oldest first. They cover the policy's longest window.
 	Points []Point
 }
 
@@ -61,7 +61,7 @@ type Count struct {
 type Point struct {
 	At  time.Time
 	Age time.Duration
-	// Inserted is Backlog.Inserted.
+	// Inserted is the table's cumulative insert count, or nil if it is unknown.
 	Inserted *int64
 	// Waiting is the backlog in rows, or nil if the relay has not measured it.
 	Waiting *float64
@@ -83,7 +83,8 @@ func Observe(now time.Time, policy Policy, sample Sample, history History) Histo
 			next.SteadyAt = now.Add(rateWindow)
 		}
 	}
-	if sample.outage() || !isFresh && !next.Counted.At.IsZero() { // The gap may last until the next poll.
+	haveSamplesStopped := !isFresh && !next.Counted.At.IsZero()
+	if sample.outage() || haveSamplesStopped { // The gap may last until the next poll.
 		next.SteadyAt = now.Add(policy.poll() + rateWindow)
 	}
 	if sample.outage() { // A sample that is only missing has cost no throughput.
@@ -104,7 +105,7 @@ func Observe(now time.Time, policy Policy, sample Sample, history History) Histo
 		At: b.At, Age: b.age(), Inserted: b.Inserted, Waiting: b.measuredRows(), Speed: sample.speed(), WasBusy: b.wasBusy(),
 		Required: next.requiredRelays(now, policy, sample, seen),
 	})
-	return next.doubtCapacity(now, policy, sample)
+	return next.forgetLowCapacity(now, policy, sample)
 }
 
 // lookBack yields the points, newest first, with the time that has been observed since each. An
@@ -128,7 +129,8 @@ func (p Policy) lookBack(now time.Time, points []Point, longestGap time.Duration
 	}
 }
 
-// memory is the observed time that the points cover, and the longest gap that they outlast.
+// memory returns how much observed time the history keeps. A gap in the samples that is longer than
+// this clears the points.
 func (p Policy) memory() time.Duration {
 	return max(p.ScaleUpWindow, p.ScaleDownWindow, judgedWindows*rateWindow) + p.MaxSampleAge
 }
@@ -167,24 +169,28 @@ func (h History) ratesAreStable(now time.Time) bool {
 }
 
 const (
-	// busyAge is the backlog age above which relays count as fully loaded.
+	// busyAge is the backlog age above which relays count as fully loaded. A lower value learns the
+	// capacity from shorter backlogs, but may learn too low a value from relays that were partly idle.
 	busyAge = 5 * time.Second
-	// slowTime is how long a slow database or broker is expected to stay slow.
+	// slowTime is how long a slow database or broker is expected to stay slow, and so how long a
+	// suspiciously low capacity is kept. A shorter time frees surplus relays sooner, but may shrink
+	// the fleet while the slowdown lasts.
 	slowTime = 30 * time.Minute
 )
 
-// rowsWait is true if the backlog is more work than a fleet has in hand that keeps up. Busy time
-// does not show that, because a relay with slow batches is busy at any load. The limit is the one
-// below which a fleet may shrink.
-func (p Policy) rowsWait(b *Backlog, l load) bool {
+// hasBacklog reports whether the waiting rows are a real backlog: publishing them takes longer than
+// both busyAge and lowAge. Busy time cannot show that, because a relay with slow batches is busy at
+// any load.
+func (p Policy) hasBacklog(b *Backlog, l load) bool {
 	return b.age() > 0 && l.waiting > l.throughput*max(busyAge, p.lowAge()).Seconds()
 }
 
-// trackBacklog dates a new backlog by its oldest row, which may have arrived old since the previous
-// sample.
+// trackBacklog sets BehindSince when a backlog begins, and clears it when the backlog ends. The
+// start is the time of the oldest row, but no earlier than the previous sample, because rows can be
+// inserted with old timestamps.
 func (h History) trackBacklog(policy Policy, b *Backlog, seen load, previous time.Time) History {
 	switch {
-	case !policy.rowsWait(b, seen) && b.age() <= policy.TargetBacklogAge:
+	case !policy.hasBacklog(b, seen) && b.age() <= policy.TargetBacklogAge:
 		h.BehindSince = time.Time{}
 	case h.BehindSince.IsZero():
 		h.BehindSince = b.At.Add(-min(b.age(), b.At.Sub(previous)))
@@ -203,13 +209,11 @@ func (h History) hasScaledForBacklog() bool {
 	return h.From > 0 && !h.BehindSince.IsZero() && h.LastScale.After(h.BehindSince)
 }
 
-// learnCapacity learns the throughput of a relay, but only while rows wait for the relays. Only a
-// whole rate window lowers the value, and none after relays were added: their share of a saturated
-// database is no capacity, and would keep them after the load has passed. A backlog that is
-// older than the history may have begun before the last change.
+// learnCapacity updates PerRelay from a sample in which the relays work on a backlog. A higher rate
+// is accepted at once, and a lower one only if mayLowerCapacity allows it.
 func (h History) learnCapacity(now time.Time, policy Policy, sample Sample, seen load) History {
 	b := sample.Backlog
-	if _, isKnown := h.throughput(sample); !isKnown || sample.isLimited() || !policy.rowsWait(b, seen) {
+	if _, isKnown := h.throughput(sample); !isKnown || sample.isLimited() || !policy.hasBacklog(b, seen) {
 		return h
 	}
 	var rate float64
@@ -219,20 +223,37 @@ func (h History) learnCapacity(now time.Time, policy Policy, sample Sample, seen
 	case h.ratesAreStable(now) && h.ageShowsLoad(now, policy, b):
 		rate = b.published() / float64(*sample.Ready-sample.Spares)
 	}
-	isWholeWindow := h.isSteady(b.At) && (b.isAlwaysBusy() || !b.wasBusy() && h.isLongBehind(b.At))
-	hasSameSize := h.From == 0 || h.BehindSince.After(h.Since) && !h.hasScaledForBacklog()
-	mayFall := isWholeWindow && hasSameSize && h.BaselineRate == 0 && !now.Before(h.BlockedUntil)
-	if rate > h.PerRelay || rate > 0 && mayFall {
+	if rate > h.PerRelay || (rate > 0 && h.mayLowerCapacity(now, b)) {
 		h.PerRelay = rate
 	}
 	return h
 }
 
-// doubtCapacity forgets a capacity that is less than relays have once managed with ease. It was
-// measured in a slow time, and a fleet that is too large never has the backlog that would correct
-// it. If relays are still slow, the fleet shrinks too far once, and learns the value again. So the
-// doubt is saved until the slow time should be over, and the capacity alone keeps the size up.
-func (h History) doubtCapacity(now time.Time, policy Policy, sample Sample) History {
+// mayLowerCapacity reports whether a lower rate may replace the learned capacity. That takes a
+// whole steady rate window under load, with no change of size during the backlog. Added relays may
+// only share a saturated database, and their low rate would keep the fleet large after the load has
+// passed.
+func (h History) mayLowerCapacity(now time.Time, b *Backlog) bool {
+	isEvaluating, isBlocked := h.BaselineRate != 0, now.Before(h.BlockedUntil)
+	if isEvaluating || isBlocked || !h.isSteady(b.At) {
+		return false
+	}
+	// A backlog that is older than the history may have begun before the last change.
+	beganAtThisSize := h.BehindSince.After(h.Since) && !h.hasScaledForBacklog()
+	if h.From != 0 && !beganAtThisSize {
+		return false
+	}
+	if b.wasBusy() {
+		return b.isAlwaysBusy()
+	}
+	return h.isLongBehind(b.At)
+}
+
+// forgetLowCapacity forgets a learned capacity that is below a rate which relays have sustained
+// easily. Such a value stems from a slowdown and keeps the fleet too large, so no backlog ever
+// corrects it. If the relays are still slow, forgetting shrinks the fleet too far once. It
+// therefore waits for slowTime, and until only the capacity prevents a scale-down.
+func (h History) forgetLowCapacity(now time.Time, policy Policy, sample Sample) History {
 	calm := h.calmFor(now, policy, policy.low)
 	h.WithEase = max(h.WithEase, h.PerRelay*nearLimitPercent/100)
 	if calm >= rateWindow && h.ratesAreStable(now) {
@@ -248,17 +269,22 @@ func (h History) doubtCapacity(now time.Time, policy Policy, sample Sample) Hist
 	return h
 }
 
-// ageShowsLoad lets the age stand in for busy time. Relays that report too little of it may just
-// have received old rows, so their backlog must have lasted for a rate window.
+// ageShowsLoad reports whether the backlog age proves that the relays are fully loaded, when their
+// busy time does not. Relays that report little busy time may just have received old rows, so their
+// backlog must have lasted for a rate window.
 func (h History) ageShowsLoad(now time.Time, policy Policy, b *Backlog) bool {
+	if b.age() <= busyAge {
+		return false
+	}
 	isOld := func(p Point) bool { return p.Age > busyAge }
-	return b.age() > busyAge && (b.Busy == nil || h.heldFor(now, policy, isOld) >= rateWindow)
+	return b.Busy == nil || h.heldFor(now, policy, isOld) >= rateWindow
 }
 
 // Scaled records that the decision was applied.
 func (h History) Scaled(now time.Time, sample Sample, decision Decision) History {
 	h.RevertTo, h.BaselineRate = 0, 0
-	if (decision.Reason == BacklogOverTarget || decision.Reason == ScaleUpIneffective) && sample.Backlog != nil {
+	needsEvaluation := decision.Reason == BacklogOverTarget || decision.Reason == ScaleUpIneffective
+	if needsEvaluation && sample.Backlog != nil {
 		h.BaselineRate, _ = h.throughput(sample)
 		h.BaselineHasOutages = h.hasRecurringOutages(sample.Backlog.At)
 	}
@@ -305,7 +331,7 @@ type Saved struct {
 	BaselineHasOutages               bool
 }
 
-// Saved is what Restore needs of the history.
+// Saved returns the part of the history that Restore needs after a restart.
 func (h History) Saved() Saved {
 	return Saved{
 		LastScale: h.LastScale, From: h.From, To: h.To, BlockedUntil: h.BlockedUntil,

@@ -13,7 +13,7 @@ var holdRules = []holdRule{
 	sampleUnavailable,   // an unknown backlog is not an empty one
 	historyIncomplete,   // a scale-down needs a full window
 	brokerUnavailable,   // more relays could not publish either
-	credentialsInvalid,  // more relays could not help ones
+	credentialsInvalid,  // more relays would have the same credentials
 	databaseUnavailable, // more relays could not claim either
 	rateLimited,         // more relays would share the same limit
 	relaysNotReady,      // the last scale-up is incomplete
@@ -29,13 +29,15 @@ var holdRules = []holdRule{
 
 const moreWouldNotHelp = ", because more relays would not help"
 
-// sampleUnavailable yields to the database rules, which name the cause of a missing sample.
+// sampleUnavailable holds the size while there is no fresh sample. If the database is down, a later
+// rule applies instead and names that cause.
 func sampleUnavailable(in input) (verdict, bool) {
 	return in.hold(SampleUnavailable, "no relay has reported the backlog in the last %s: the size stays %d",
 		seconds(in.policy.MaxSampleAge), in.current), !in.sample.fresh(in.now, in.policy) && !in.sample.Database.isDown()
 }
 
-// historyIncomplete lets a revert pass, which has three rate windows of its own to go by.
+// historyIncomplete holds a scale-down until the operator has observed a full scale-down window. A
+// revert is exempt, because it rests on its own measurement.
 func historyIncomplete(in input) (verdict, bool) {
 	left := in.history.CompleteAt(in.policy).Sub(in.now)
 	return in.hold(HistoryIncomplete, "the size stays %d until the backlog has been observed for another %s", in.current, seconds(left)),
@@ -63,10 +65,13 @@ func databaseUnavailable(in input) (verdict, bool) {
 		in.sample.Database == Unavailable
 }
 
-// rateLimited also explains a backlog that is still within its target, or for which the relays
-// would have time.
+// rateLimited holds the size while the rate limit or a broker quota slows the relays. It also
+// applies to a backlog that calls for no scale-up, so that the status names the cause.
 func rateLimited(in input) (verdict, bool) {
-	applies := in.sample.isLimited() && in.hasLoad() && !in.shrinks() && (in.grows() || in.sample.Backlog.OldestEligibleAge > busyAge)
+	if !in.sample.isLimited() || !in.hasLoad() || in.shrinks() {
+		return verdict{}, false
+	}
+	applies := in.grows() || in.sample.Backlog.OldestEligibleAge > busyAge
 	if in.sample.Throttled {
 		return in.hold(RateLimited, "a broker quota is throttling the relays, so the size stays %d: "+
 			"raise the quota to publish faster", in.current), applies
@@ -75,7 +80,8 @@ func rateLimited(in input) (verdict, bool) {
 		in.policy.MaxRate, in.current), applies
 }
 
-// relaysNotReady holds only scale-ups: a fleet that cannot start all its relays may be too large.
+// relaysNotReady holds a scale-up until all current relays are ready. A scale-down may proceed,
+// because a fleet that cannot start all its relays may be too large.
 func relaysNotReady(in input) (verdict, bool) {
 	if !in.grows() || in.sample.Ready == nil || *in.sample.Ready >= in.current {
 		return verdict{}, false
@@ -99,8 +105,10 @@ func databaseSaturated(in input) (verdict, bool) {
 
 func scaleUpBlocked(in input) (verdict, bool) {
 	left := in.history.BlockedUntil.Sub(in.now)
-	return in.hold(ScaleUpIneffective, "the last scale-up was ineffective, so scale-ups are blocked for another %.0f min: the size stays %d",
-		math.Ceil(left.Minutes()), in.current), in.grows() && left > 0 && in.policy.Ineffective != Ignore
+	applies := in.grows() && left > 0 && in.policy.Ineffective != Ignore
+	return in.hold(ScaleUpIneffective,
+		"the last scale-up was ineffective, so scale-ups are blocked for another %.0f min: the size stays %d",
+		math.Ceil(left.Minutes()), in.current), applies
 }
 
 func keyParallelism(in input) (verdict, bool) {
@@ -118,14 +126,21 @@ func keyParallelism(in input) (verdict, bool) {
 // eligible rows may follow them.
 func headOfLineBlocked(in input) (verdict, bool) {
 	b := in.sample.Backlog
-	if !in.hasLoad() || b.Blocked == 0 || in.grows() || b.age() > in.policy.TargetBacklogAge || in.shrinks() && (!b.Capped || b.Eligible > 0) {
+	if !in.hasLoad() || b.Blocked == 0 {
+		return verdict{}, false
+	}
+	areOtherRowsBehind := in.grows() || b.age() > in.policy.TargetBacklogAge
+	mayHideEligibleRows := b.Capped && b.Eligible <= 0
+	canShrinkSafely := in.shrinks() && !mayHideEligibleRows
+	if areOtherRowsBehind || canShrinkSafely {
 		return verdict{}, false
 	}
 	return in.hold(HeadOfLineBlocked, "%s key that is FAILED or awaits a retry: the size stays %d"+moreWouldNotHelp,
 		quantity(b.Blocked, "row is blocked by an earlier event of its", "rows are blocked by an earlier event of their"), in.current), true
 }
 
-// sparesWait ends after a rate window, because spares get their shards within seconds of a backlog.
+// sparesWait holds a scale-up while spare relays could still take over shards. The hold ends after
+// a rate window, because spares that can help get their shards within seconds.
 func sparesWait(in input) (verdict, bool) {
 	applies := in.grows() && in.sample.Spares > 0 && !in.history.isLongBehind(in.now)
 	return in.hold(Stabilizing, "the size stays %d, because %s ready to take over shards if the working relay falls behind",
@@ -162,7 +177,7 @@ func effectUnknown(in input) (verdict, bool) {
 	if !in.grows() || in.policy.Ineffective == Ignore || in.current >= in.policy.maxSize() {
 		return verdict{}, false
 	}
-	if in.history.BaselineRate > 0 && !in.history.wasLowered() {
+	if in.history.BaselineRate > 0 && !in.history.wasScaledDown() {
 		return in.hold(Stabilizing, "the size stays %d until the effect of the last scale-up is measured", in.current), true
 	}
 	_, isKnown := in.history.throughput(in.sample)

@@ -5,7 +5,7 @@ import "fmt"
 // Limit names the bound that overrides a recommended size.
 type Limit string
 
-// The limits that every fleet can meet.
+// These limits can override the size that the load calls for.
 var (
 	// LimitKeys is the number of active keys.
 	LimitKeys = declareLimit("KeyParallelism")

@@ -53,8 +53,8 @@ var (
 	BacklogLow = declareReason("BacklogLow")
 )
 
-// A reason or limit joins its list where it is declared, so that tests notice one that the manual
-// lacks.
+// These lists collect every declared reason and limit, so that tests can check that the manual
+// describes them all.
 var (
 	declaredReasons []Reason
 	declaredLimits  []Limit

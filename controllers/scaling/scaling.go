@@ -6,6 +6,9 @@
 // is reverted, and so is a revert that lowers it (effect.go). The administrator's limit, the shards
 // and the ownership of the table cap the result (caps.go). docs/guides/scaling.md describes the
 // rules for users.
+//
+// Each tuned constant says what it trades. The simulator in this package's tests checks the values
+// together (docs/contributing/scaling-simulation.md), so run it after changing one.
 package scaling
 
 import "time"
@@ -41,7 +44,8 @@ type Policy struct {
 	MaxSampleAge time.Duration
 }
 
-// maxSampleAgePolls is MaxSampleAge in poll intervals.
+// maxSampleAgePolls is MaxSampleAge in poll intervals. It must match validIntervals in package
+// backlog.
 const maxSampleAgePolls = 3
 
 func (p Policy) poll() time.Duration { return p.MaxSampleAge / maxSampleAgePolls }
@@ -80,8 +84,7 @@ type Sample struct {
 	Current int32
 	// Ready is how many relays are ready.
 	Ready *int32
-	// Spares is how many of the ready relays wait without shards. At least one ready relay is no
-	// spare.
+	// Spares is how many of the ready relays wait without shards. It never includes all of them.
 	Spares int32
 	// Replacing is set during a rollout. Rates are too low then, because new relays have run for less
 	// than a minute and old ones no longer report.
@@ -96,11 +99,12 @@ type Sample struct {
 	Overloads int64
 	// RateLimited is set if relays have waited for the rate limit in the last minute.
 	RateLimited bool
-	// Throttled is the same for a broker's quota.
+	// Throttled is set if a broker's quota has delayed relays in the last minute.
 	Throttled bool
 }
 
-// isLimited means that the rates say nothing about capacity.
+// isLimited reports whether the rate limit or a broker quota slows the relays. Their rates then say
+// nothing about their capacity.
 func (s Sample) isLimited() bool { return s.RateLimited || s.Throttled }
 
 // Backlog is one measurement of the table.
@@ -134,29 +138,33 @@ type Backlog struct {
 type Busy struct {
 	// Total adds the times of all relays up, and Longest is that of the busiest one.
 	Total, Longest time.Duration
-	// Published counts the events of that time.
+	// Published counts the events that the relays published while busy.
 	Published int64
 }
 
 func (b *Busy) perRelay() float64 { return float64(b.Published) / b.Total.Seconds() }
 
 const (
-	// minBusy is the busy time from which its rate can be trusted. A shorter one may be a single
-	// batch.
+	// minBusy is the shortest busy time that gives a usable rate. A lower value measures relays
+	// sooner, but perhaps from a single batch.
 	minBusy = 5 * time.Second
-	// fewRows wait in any fleet that keeps up, between one claim and the next.
+	// fewRows is how many rows may wait between two claims in a fleet that keeps up. A higher value
+	// ignores more rows that were inserted with old timestamps, but can hide a small real backlog.
 	fewRows = 100
 )
 
 func (b *Backlog) wasBusy() bool { return b.Busy != nil && b.Busy.Longest >= minBusy }
 
-// isAlwaysBusy is true under a backlog, but also at any load if batches are slow.
+// isAlwaysBusy reports whether a relay was busy for at least three quarters of the rate window.
+// That happens under a backlog, but also at any load if batches are slow.
 func (b *Backlog) isAlwaysBusy() bool { return b.Busy != nil && b.Busy.Longest >= rateWindow*3/4 }
 
 // keepsUp is true if the relays report time to spare, and the waiting rows are the work of a few
 // seconds.
 func (b *Backlog) keepsUp() bool {
-	return b.Busy != nil && !b.wasBusy() && !b.Capped && float64(b.Eligible) <= fewRows+b.published()*minBusy.Seconds()
+	hasTimeToSpare := b.Busy != nil && !b.wasBusy()
+	hasFewRows := !b.Capped && float64(b.Eligible) <= fewRows+b.published()*minBusy.Seconds()
+	return hasTimeToSpare && hasFewRows
 }
 
 // age is how long the oldest row has waited for a relay. A row can be old when it arrives, because
@@ -202,5 +210,8 @@ func (s Sample) fresh(now time.Time, policy Policy) bool {
 func (s Sample) outage() bool { return s.Broker.isDown() || s.Database.isDown() }
 
 func (s Sample) allReady() bool {
-	return s.Ready != nil && s.Current > 0 && *s.Ready >= s.Current && !s.Replacing
+	if s.Ready == nil || s.Replacing {
+		return false
+	}
+	return s.Current > 0 && *s.Ready >= s.Current
 }

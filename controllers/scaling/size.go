@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// rateWindow matches the window of the relays' reported rates.
+// rateWindow is the period over which rates are averaged. It must match the one that relays use in
+// their reports.
 const rateWindow = time.Minute
 
 // load holds the fleet's rates, per second, and its backlog.
@@ -15,13 +16,13 @@ type load struct {
 	known bool
 	// arrivals and published both cover the last minute, so they are comparable.
 	arrivals, published float64
-	// recentArrivals follows a change in arrivals within two samples. It ignores a single burst, which
-	// counts as backlog.
+	// recentArrivals is the current arrival rate, which follows a change within two samples. It
+	// ignores a single burst, which counts as backlog.
 	recentArrivals float64
 	// mayBeBurst is set while the history has a single interval, as after a restart, which cannot tell
 	// a burst from a rate.
 	mayBeBurst bool
-	// throughput is Backlog.throughput.
+	// throughput is the fleet's events per second while it is behind.
 	throughput float64
 	// waiting is the backlog in rows, estimated if above the count limit.
 	waiting float64
@@ -58,8 +59,8 @@ func lastMinuteOf(points []Point) []Point {
 	return points
 }
 
-// lastingRate is the rate that has held for the last two intervals between the points, or else the
-// usual one of all intervals.
+// lastingRate returns a recent rate that ignores a single spike. It is the median of three values:
+// the rates of the last two intervals, and the median rate of all intervals.
 func lastingRate(points []Point, rate func(from, to Point) float64) float64 {
 	var rates []float64
 	for i := range points[1:] {
@@ -71,12 +72,13 @@ func lastingRate(points []Point, rate func(from, to Point) float64) float64 {
 	return rates[0]
 }
 
-// estimateErrorPercent is how far two estimates of the same backlog can differ.
+// estimateErrorPercent is how far two estimates of the same backlog are assumed to differ. A lower
+// value notices uncounted inserts sooner, but mistakes more sampling errors for arrivals.
 const estimateErrorPercent = 10
 
-// arrivalsByGrowth returns the arrivals that the backlog proves, if they are clearly more than the
-// server has counted, and otherwise 0. PostgreSQL counts the inserts of a procedure only when it
-// returns, even if it commits in between.
+// arrivalsByGrowth derives the arrival rate from the growth of the backlog. It returns 0 unless
+// that rate is clearly above the one from PostgreSQL's insert counter. The counter includes the
+// inserts of a procedure only when it returns, even if it commits in between.
 func arrivalsByGrowth(minute []Point, l load) float64 {
 	first, newest := minute[0], minute[len(minute)-1]
 	span := newest.At.Sub(first.At)
@@ -115,7 +117,7 @@ func insertsPerSecond(from, to Point) float64 {
 	return float64(*to.Inserted-*from.Inserted) / to.At.Sub(from.At).Seconds()
 }
 
-// median takes the lower one of the two middle values of an even number.
+// median returns the middle value, or the lower of the two middle values.
 func median(values ...float64) float64 {
 	return slices.Sorted(slices.Values(values))[(len(values)-1)/2]
 }
@@ -137,26 +139,27 @@ func (b *Backlog) waiting(policy Policy, before Count) float64 {
 	}
 	counted := float64(max(0, b.Eligible))
 	passed := b.At.Sub(before.At)
-	if b.Blocked > 0 || b.PublishedPerMinute == nil || passed > policy.MaxSampleAge ||
-		b.Inserted == nil || before.Inserted == nil {
+	hasCounters := b.PublishedPerMinute != nil && b.Inserted != nil && before.Inserted != nil
+	if !hasCounters || b.Blocked > 0 || passed > policy.MaxSampleAge {
 		return counted
 	}
 	published := float64(*b.PublishedPerMinute) * passed.Minutes()
 	return max(counted, before.Waiting+float64(*b.Inserted-*before.Inserted)-published)
 }
 
-// maxRequired prevents an overflow under an absurd load.
+// maxRequired caps the required number of relays, to prevent an overflow under an absurd load.
 const maxRequired = 10_000
 
-// plannedDrain is the time for which a fleet is sized that has to grow. The rest of CatchUp goes to
-// the start of relays and to the verdicts between the steps. Added relays stay for a scale-down
-// window anyway, so a slower drain would save little.
+// plannedDrain returns the time in which a growing fleet is sized to clear its backlog. The rest of
+// CatchUp is left for starting relays and evaluating each step. A longer time needs fewer relays:
+// in the simulator, using all of CatchUp saves a fifth of the relay-minutes, but leaves a burst
+// over the target for 5.2 minutes instead of 2.0.
 func (p Policy) plannedDrain() time.Duration { return p.CatchUp / 3 }
 
 // capacity is what one relay can publish. In a lasting backlog that may be less than the fleet has
 // learned.
 func (h History) capacity(now time.Time, policy Policy, sample Sample) float64 {
-	if rate, _ := h.throughput(sample); policy.showsLimit(sample) && sample.Spares == 0 && h.isLongBehind(now) {
+	if rate, _ := h.throughput(sample); policy.isSaturated(sample) && sample.Spares == 0 && h.isLongBehind(now) {
 		return min(h.PerRelay, rate/float64(sample.Current))
 	}
 	return h.PerRelay
@@ -169,7 +172,7 @@ func (h History) requiredRelays(now time.Time, policy Policy, sample Sample, l l
 	current := max(1, sample.Current)
 	seen := Point{Age: sample.Backlog.age()}
 	switch {
-	case sample.Spares > 0 && policy.low(seen): // The others keep up, whatever capacity was learned.
+	case sample.Spares > 0 && policy.low(seen): // The working relays keep up, whatever capacity was learned.
 		return max(1, current-sample.Spares)
 	case l.known && h.PerRelay > 0:
 		surplus := max(0, l.waiting-l.recentArrivals*policy.TargetBacklogAge.Seconds()/2)
@@ -191,7 +194,8 @@ func (h History) requiredRelays(now time.Time, policy Policy, sample Sample, l l
 }
 
 const (
-	// gainPercent is how far throughput must exceed arrivals for the backlog to count as shrinking.
+	// gainPercent is how far throughput must exceed arrivals for the backlog to count as shrinking. A
+	// lower value recognizes slower drains, but predicts more drain times from noise.
 	gainPercent = 2
 	maxDrain    = 365 * 24 * time.Hour
 )
