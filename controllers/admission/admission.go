@@ -64,12 +64,13 @@ func (d document) check(ctx context.Context, kinds []kind) (valid []string, err 
 	return valid, errors.Join(problems...)
 }
 
-// isOfAnotherKind needs both apiVersion and kind to say so. A mistake in one of them must not skip
-// the check.
+// isOfAnotherKind reports whether the object is unrelated to Relayfleet. Both apiVersion and kind
+// must say so, because a typo in one of them must not skip the check.
 func isOfAnotherKind(content map[string]any) bool {
 	object := unstructured.Unstructured{Object: content}
-	return object.GetAPIVersion() != "" && !strings.HasPrefix(object.GetAPIVersion(), v1alpha1.SchemeGroupVersion.Group) &&
-		object.GetKind() != "" && object.GetKind() != "OutboxRelay" && object.GetKind() != "OutboxReplay"
+	hasOtherGroup := object.GetAPIVersion() != "" && !strings.HasPrefix(object.GetAPIVersion(), v1alpha1.SchemeGroupVersion.Group)
+	hasOtherKind := object.GetKind() != "" && object.GetKind() != "OutboxRelay" && object.GetKind() != "OutboxReplay"
+	return hasOtherGroup && hasOtherKind
 }
 
 func (d document) describe(object *unstructured.Unstructured) string {
@@ -79,7 +80,8 @@ func (d document) describe(object *unstructured.Unstructured) string {
 	return object.GetKind() + " " + strings.TrimPrefix(object.GetNamespace()+"/"+object.GetName(), "/")
 }
 
-// checkObject checks an object of an unknown version as one of the newest.
+// checkObject returns the problems of one object. If its apiVersion is unknown, it is checked
+// against the newest version.
 func checkObject(ctx context.Context, kinds []kind, object *unstructured.Unstructured) (problems []string) {
 	apiVersion := object.GetAPIVersion()
 	if !slices.ContainsFunc(kinds, func(k kind) bool { return k.apiVersion == apiVersion }) {

@@ -18,8 +18,8 @@ import (
 // document is one YAML or JSON value of a file.
 type document struct {
 	line int
-	// text begins with an empty line for each earlier line of the file, so that errors have the file's
-	// line numbers.
+	// text is the document's content. It begins with an empty line for each earlier line of the file,
+	// so that errors have the file's line numbers.
 	text []byte
 }
 
@@ -48,7 +48,8 @@ func yamlStarts(file []byte) []int {
 	return starts
 }
 
-// jsonStarts is nil unless the file is a sequence of JSON values, such as jq prints.
+// jsonStarts returns the offset of each JSON value. The result is nil unless the file is a sequence
+// of JSON values, such as jq prints.
 func jsonStarts(file []byte) (starts []int) {
 	decoder := json.NewDecoder(bytes.NewReader(file))
 	for {
@@ -86,8 +87,8 @@ func (d document) objects() (objects []map[string]any, err error) {
 	return objects, nil
 }
 
-// duplicateKeys uses version 3 of the parser, which unlike version 2 lets a key override one from a
-// merge (<<).
+// duplicateKeys returns an error if a mapping has the same key twice. It uses version 3 of the
+// parser, which unlike version 2 lets a key override one from a merge (<<).
 func (d document) duplicateKeys() error {
 	if err, found := errors.AsType[*yamlv3.TypeError](yamlv3.Unmarshal(d.text, new(any))); found {
 		return settings.SyntaxError(err)

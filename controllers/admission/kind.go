@@ -36,11 +36,12 @@ type kind struct {
 	name, apiVersion string
 	structure        *schema.Structural
 	values           validation.SchemaValidator
-	// rules compiles them at their first use, which takes most of the time of a check.
+	// rules returns the validator of the CEL rules. They are compiled on first use, because that takes
+	// most of the time of a check.
 	rules func() *cel.Validator
 }
 
-// loadKinds lists the newest version of each CRD first.
+// loadKinds compiles the embedded CRDs once, and returns their versions, newest first.
 var loadKinds = sync.OnceValues(func() (kinds []kind, err error) {
 	for _, text := range []string{crd.OutboxRelays, crd.OutboxReplays} {
 		var definition apiextensionsv1.CustomResourceDefinition
@@ -80,7 +81,8 @@ func (k kind) check(ctx context.Context, object *unstructured.Unstructured) (pro
 	if err != nil {
 		return []string{malformedMetadata(err)}
 	}
-	unknown = append(unknown, pruning.PruneWithOptions(object.Object, k.structure, true, schema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true})...)
+	options := schema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true}
+	unknown = append(unknown, pruning.PruneWithOptions(object.Object, k.structure, true, options)...)
 	for _, path := range unknown {
 		problems = append(problems, fmt.Sprintf("unknown field %q", path))
 	}
@@ -102,9 +104,11 @@ func (k kind) check(ctx context.Context, object *unstructured.Unstructured) (pro
 	return slices.Compact(problems)
 }
 
-// readMetadata fills in what kubectl and the API server would.
+// readMetadata returns the object's metadata and its unknown fields. It fills in a missing
+// namespace or generated name, as kubectl and the API server would.
 func readMetadata(object *unstructured.Unstructured) (meta *metav1.ObjectMeta, unknown []string, err error) {
-	meta, found, unknown, err := objectmeta.GetObjectMetaWithOptions(object.Object, objectmeta.ObjectMetaOptions{ReturnUnknownFieldPaths: true})
+	options := objectmeta.ObjectMetaOptions{ReturnUnknownFieldPaths: true}
+	meta, found, unknown, err := objectmeta.GetObjectMetaWithOptions(object.Object, options)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -129,14 +133,14 @@ func malformedMetadata(err error) string {
 // type.
 var ruleNotEvaluated = regexp.MustCompile(`(evaluating|for) rule: `)
 
-// checkRules also runs after errors of the schema, unlike an API server, so that one run shows
-// every problem.
+// checkRules evaluates the CRD's CEL rules. It also runs after errors of the schema, unlike an API
+// server, so that one run shows every problem.
 func (k kind) checkRules(ctx context.Context, object *unstructured.Unstructured, violatesSchema bool) field.ErrorList {
 	errs, _ := k.rules().Validate(ctx, nil, k.structure, object.Object, nil, celconfig.RuntimeCELCostBudget)
 	return slices.DeleteFunc(errs, func(err *field.Error) bool { return violatesSchema && ruleNotEvaluated.MatchString(err.Detail) })
 }
 
-// repeatedValue is the end of an error about a type or format.
+// repeatedValue matches an error about a type or format, which ends by quoting the invalid value.
 var repeatedValue = regexp.MustCompile(`(must be of type [\w,-]+): .*`)
 
 func withoutValue(err *field.Error) string {

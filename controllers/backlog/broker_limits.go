@@ -16,13 +16,14 @@ func (o Observation) Throttled() bool {
 	})
 }
 
-// WrongTopics returns the first topics, by name, that rows name although they are missing or
-// forbidden.
+// WrongTopics returns the missing or forbidden topics that rows refer to, sorted by name and
+// limited to report.MaxRefusingTopics.
 func (o Observation) WrongTopics(fleetTopic string) []report.RefusingTopic {
 	return o.refusingTopics(func(t report.RefusingTopic) bool { return t.IsWrong(fleetTopic) })
 }
 
-// UnavailableTopics returns the first of the other topics that refuse the records of any relay.
+// UnavailableTopics returns the topics that refuse a relay's records, apart from WrongTopics. The
+// list is sorted and limited in the same way.
 func (o Observation) UnavailableTopics(fleetTopic string) []report.RefusingTopic {
 	return o.refusingTopics(func(t report.RefusingTopic) bool { return !t.IsWrong(fleetTopic) })
 }
@@ -38,10 +39,12 @@ func (o Observation) refusingTopics(include func(report.RefusingTopic) bool) (to
 	return clampTopics(topics)
 }
 
-// topicName is Kafka's rule. These untrusted strings are copied into the status.
+// topicName matches a valid Kafka topic name. Reported names are untrusted, and are copied into the
+// status.
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
-// clampTopics joins the partitions of a topic, because each relay knows only those of its own keys.
+// clampTopics drops invalid entries, merges those of the same topic, and limits the list. Merging
+// is needed because each relay knows only the partitions of its own keys.
 func clampTopics(topics []report.RefusingTopic) []report.RefusingTopic {
 	var known []report.RefusingTopic
 	for _, t := range topics {

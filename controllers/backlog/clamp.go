@@ -40,11 +40,11 @@ func clamp(r report.Report) report.Report {
 	if r.NewConnections != nil {
 		r.NewConnections = new(clampHealth(*r.NewConnections))
 	}
-	r.RefusedCredentials = maps.Clone(r.RefusedCredentials) // Its keys are only looked up.
+	r.RefusedCredentials = maps.Clone(r.RefusedCredentials) // The keys need no check, because they are only looked up.
 	for of, h := range r.RefusedCredentials {
 		r.RefusedCredentials[of] = clampHealth(h)
 	}
-	r.Publishing.Details = ClampDetails(r.Publishing.Details) // Its codes are only looked up.
+	r.Publishing.Details = ClampDetails(r.Publishing.Details) // The codes need no check, because they are only looked up.
 	r.CollectorDetails = ClampDetails(r.CollectorDetails)
 	r.Rates = clampRates(r.Rates)
 	if r.Busy != nil {
@@ -103,7 +103,8 @@ func clampKeys(keys []string) []string {
 	return slices.Compact(known)
 }
 
-// clampBacklog returns nil if an age is not finite.
+// clampBacklog bounds the numbers and IDs of an untrusted sample. It returns nil if an age is not
+// finite.
 func clampBacklog(b report.Backlog) *report.Backlog {
 	for _, age := range []*float64{&b.AgeSeconds, &b.OldestEligibleAgeSeconds, &b.OldestUnsentAgeSeconds} {
 		if math.IsNaN(*age) || math.IsInf(*age, 0) {
@@ -124,7 +125,8 @@ func clampBacklog(b report.Backlog) *report.Backlog {
 	return &b
 }
 
-// clampArrivals returns nil (unknown) if the rate is not finite.
+// clampArrivals bounds an untrusted arrival rate. It returns nil (unknown) if the rate is not
+// finite.
 func clampArrivals(n *float64) *float64 {
 	if n == nil || math.IsNaN(*n) || math.IsInf(*n, 0) {
 		return nil
@@ -132,7 +134,7 @@ func clampArrivals(n *float64) *float64 {
 	return new(min(max(0, *n), maxCount))
 }
 
-// clampLatency returns nil (unknown) if the latency is not positive.
+// clampLatency bounds untrusted latencies. It returns nil (unknown) if the latency is not positive.
 func clampLatency(l *report.Latency) *report.Latency {
 	if l == nil || l.P99 <= 0 {
 		return nil

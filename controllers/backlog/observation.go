@@ -70,15 +70,16 @@ func (o Observation) AwaitsFirstSample() bool {
 		r := a.Report
 		isFine := func(h report.Health) bool { return h.Code == problem.OK || h.Code == problem.Unchecked }
 		isRecent := time.Duration(min(r.Database.ForSeconds, r.Schema.ForSeconds))*time.Second < startUpTime
-		if r.State == report.Refusing || !isFine(r.Database) || !isFine(r.Schema) || !isRecent {
+		hasProblem := r.State == report.Refusing || !isFine(r.Database) || !isFine(r.Schema)
+		if hasProblem || !isRecent {
 			return false
 		}
 	}
 	return len(o.Responses) > 0
 }
 
-// EventsInDoubt returns the newest total, or nil. During a change of delivery, only some relays
-// report one.
+// EventsInDoubt returns the newest count of events that may have been published twice, or nil.
+// While spec.delivery changes, only some relays report one.
 func (o Observation) EventsInDoubt() *int64 {
 	o.Responses = slices.DeleteFunc(slices.Clone(o.Responses), func(a Response) bool {
 		return a.Report.Backlog == nil || a.Report.Backlog.EventsInDoubt == nil
@@ -194,7 +195,8 @@ func (o Observation) Spares() (spares int32) {
 	return spares
 }
 
-// minRateLimitedMillis of a minute is more than a short burst waits, and is reached before a
+// minRateLimitedMillis is how long a relay must have waited in the last minute to count as rate
+// limited or throttled. A short burst stays below it, and a lasting limit reaches it before a
 // scale-up is due.
 const minRateLimitedMillis = 5000
 

@@ -10,8 +10,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// Ownership combines what the relays whose table has this code know of other fleets. The first
-// relay that knows something decides.
+// Ownership merges the ownership details of the relays that report the given code for their table.
+// Each field comes from the first relay that sets it.
 func (o Observation) Ownership(code problem.Code) (found report.Ownership) {
 	for _, a := range o.Responses {
 		seen := a.Report.Ownership
@@ -41,7 +41,7 @@ func (o Observation) IgnoresDestination() (ignores bool) {
 	return ignores
 }
 
-// Clusters returns the Kafka clusters that relays report, in the order of their moves.
+// Clusters returns the Kafka clusters that relays report, sorted by when the fleet moved to each.
 func (o Observation) Clusters() (clusters []report.Cluster) {
 	for _, a := range o.Responses {
 		if seen := a.Report.Ownership; seen != nil && seen.Cluster.ID != "" {
@@ -52,8 +52,8 @@ func (o Observation) Clusters() (clusters []report.Cluster) {
 	return clusters
 }
 
-// DisagreeingBrokers returns the first two answers of different Kafka clusters that a relay
-// reports, or nil.
+// DisagreeingBrokers returns two brokers that belong to different Kafka clusters, if a relay has
+// reported such a pair, or nil.
 func (o Observation) DisagreeingBrokers() *[2]report.BrokerAnswer {
 	for _, a := range o.Responses {
 		if seen := a.Report.Ownership; seen != nil && seen.Disagreeing != nil {
@@ -63,8 +63,8 @@ func (o Observation) DisagreeingBrokers() *[2]report.BrokerAnswer {
 	return nil
 }
 
-// fleetName matches namespace/name. Without the operator a fleet can have any name, and an odd one
-// is left out.
+// fleetName matches the fleet names that are safe to quote, such as namespace/name. A fleet that
+// runs without the operator can have any name.
 var fleetName = regexp.MustCompile(`^[\w./-]{1,127}$`)
 
 func clampOwnership(o report.Ownership) *report.Ownership {

@@ -72,7 +72,7 @@ type Poller struct {
 // fleet is the poll state of one OutboxRelay, guarded by the poller's mutex.
 type fleet struct {
 	due time.Time
-	// extra is the time of one more poll, or zero.
+	// extra is the time of the additional poll that PollAfterNextSample has requested, or zero.
 	extra    time.Time
 	polling  bool
 	polledAt time.Time
@@ -114,7 +114,8 @@ func (p *Poller) Observation(now time.Time, resource types.UID) Observation {
 // nextSample is a little longer than the time between two samples of a relay.
 const nextSample = 5500 * time.Millisecond
 
-// PollAfterNextSample adds a poll that sees the table as it is from now on.
+// PollAfterNextSample schedules an extra poll for when the relays have sampled the table again, so
+// that the status soon shows a change that was just made.
 func (p *Poller) PollAfterNextSample(resource types.UID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -179,7 +180,8 @@ func (p *Poller) due(ctx context.Context, now time.Time) ([]target, error) {
 			p.mu.fleets[relay.UID] = f
 		}
 		isExtra := !f.extra.IsZero() && now.After(f.extra)
-		if f.polling || now.Before(f.due) && !isExtra {
+		isDue := isExtra || !now.Before(f.due)
+		if f.polling || !isDue {
 			continue
 		}
 		if isExtra {
@@ -201,7 +203,8 @@ func (p *Poller) due(ctx context.Context, now time.Time) ([]target, error) {
 	return due, nil
 }
 
-// jittered never exceeds the interval, so that three polls fit into MaxSampleAge.
+// jittered returns the time until the next poll, with random jitter. It never exceeds the interval,
+// so that three polls fit into MaxSampleAge.
 func (p *Poller) jittered() time.Duration {
 	spread := p.interval * jitterPercent / 100
 	return p.interval - rand.N(spread+1) //nolint:gosec // Jitter needs no secure randomness.
@@ -221,7 +224,8 @@ func (p *Poller) poll(ctx context.Context, t target) {
 	}
 }
 
-// pods includes unready relays, because their reports explain why they are not ready.
+// pods lists the fleet's running relay pods. It includes unready relays, because their reports
+// explain why they are not ready.
 func (p *Poller) pods(ctx context.Context, t target) ([]corev1.Pod, error) {
 	var list corev1.PodList
 	err := p.client.List(ctx, &list, client.InNamespace(t.name.Namespace),
@@ -253,12 +257,12 @@ func isStarting(pod *corev1.Pod) bool {
 	return false
 }
 
-// belongsToDeployment checks the name of the pod's ReplicaSet, because any pod can carry the
-// labels.
+// belongsToDeployment reports whether the Deployment controls the pod. It checks the name of the
+// pod's ReplicaSet, because any pod can carry the labels.
 func belongsToDeployment(pod *corev1.Pod, deployment string) bool {
 	owner := metav1.GetControllerOf(pod)
-	return owner != nil && owner.Kind == "ReplicaSet" && owner.APIVersion == "apps/v1" &&
-		owner.Name == deployment+"-"+pod.Labels["pod-template-hash"]
+	isReplicaSet := owner != nil && owner.Kind == "ReplicaSet" && owner.APIVersion == "apps/v1"
+	return isReplicaSet && owner.Name == deployment+"-"+pod.Labels["pod-template-hash"]
 }
 
 func (p *Poller) readReports(ctx context.Context, t target, pods []corev1.Pod) map[types.UID]relay {
@@ -284,7 +288,8 @@ func (p *Poller) readReports(ctx context.Context, t target, pods []corev1.Pod) m
 func (p *Poller) readReport(ctx context.Context, t target, pod *corev1.Pod) relay {
 	address := net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resources.ReportPort))
 	r, err := p.reader.Read(ctx, address)
-	if err == nil && (r.Namespace != t.name.Namespace || r.Resource != string(t.uid) || r.Pod != string(pod.UID)) {
+	isFromPolledPod := r.Namespace == t.name.Namespace && r.Resource == string(t.uid) && r.Pod == string(pod.UID)
+	if err == nil && !isFromPolledPod {
 		err = ErrForeign
 	}
 	now := time.Now()
@@ -295,7 +300,8 @@ func (p *Poller) readReport(ctx context.Context, t target, pod *corev1.Pod) rela
 	return relay{polledAt: now, last: &Response{Pod: pod.UID, At: now, Report: clamp(r)}}
 }
 
-// relayStates returns a map that is never modified, so it can be read without the lock.
+// relayStates returns the poll state of the fleet's relays. The map is never modified, so it can be
+// read without the lock.
 func (p *Poller) relayStates(t target) map[types.UID]relay {
 	p.mu.Lock()
 	defer p.mu.Unlock()

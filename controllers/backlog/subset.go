@@ -29,8 +29,9 @@ type relay struct {
 	isStarting, isReady bool
 }
 
-// chooseSubset prefers unhealthy relays, so that recovery is seen at once. The others rotate, so a
-// new failure is found within len(pods)/maxUnhealthy polls.
+// chooseSubset selects at most subsetSize pods to poll. It prefers unhealthy relays, so that
+// recovery is seen at once. The others rotate, so a new failure is found within
+// len(pods)/maxUnhealthy polls.
 func chooseSubset(pods []corev1.Pod, known map[types.UID]relay) []corev1.Pod {
 	if len(pods) <= subsetSize {
 		return pods
@@ -38,7 +39,8 @@ func chooseSubset(pods []corev1.Pod, known map[types.UID]relay) []corev1.Pod {
 	slices.SortStableFunc(pods, func(a, b corev1.Pod) int { return known[a.UID].polledAt.Compare(known[b.UID].polledAt) })
 	var unhealthy, others []corev1.Pod
 	for _, pod := range pods {
-		if len(unhealthy) < maxUnhealthy && (!isReady(&pod) || known[pod.UID].isUnhealthy()) {
+		hasProblem := !isReady(&pod) || known[pod.UID].isUnhealthy()
+		if hasProblem && len(unhealthy) < maxUnhealthy {
 			unhealthy = append(unhealthy, pod)
 		} else {
 			others = append(others, pod)
@@ -54,11 +56,12 @@ func isReady(pod *corev1.Pod) bool {
 }
 
 func (r relay) isUnhealthy() bool {
-	return r.failure != nil || r.last != nil && !isHealthy(r.last.Report)
+	return r.failure != nil || (r.last != nil && !isHealthy(r.last.Report))
 }
 
 func isHealthy(r report.Report) bool {
-	return r.State == report.Running &&
-		r.Database.Code == problem.OK && r.Schema.Code == problem.OK && r.Broker.Code == problem.OK &&
-		(r.SchemaRegistry == nil || r.SchemaRegistry.Code == problem.OK)
+	canClaim := r.Database.Code == problem.OK && r.Schema.Code == problem.OK
+	canEncode := r.SchemaRegistry == nil || r.SchemaRegistry.Code == problem.OK
+	canPublish := canEncode && r.Broker.Code == problem.OK
+	return r.State == report.Running && canClaim && canPublish
 }

@@ -71,8 +71,9 @@ func (a *Applier) Adopt(ctx context.Context, owner, object client.Object) error 
 	return nil
 }
 
-// checkNotDeleted asks the API server: during an orphaning delete the cache can show the
-// orphan before the owner's deletion, and adoption would hand it to the garbage collector.
+// checkNotDeleted returns an error if the owner is gone or being deleted. It asks the API server:
+// during an orphaning delete the cache can show the orphan before the owner's deletion, and
+// adoption would hand it to the garbage collector.
 func (a *Applier) checkNotDeleted(ctx context.Context, owner client.Object) error {
 	current := resources.MetadataOf(owner)
 	err := a.live.Get(ctx, client.ObjectKeyFromObject(owner), current)

@@ -36,7 +36,8 @@ type Applier struct {
 	applied map[childID]appliedState
 }
 
-// NewApplier takes the manager's client, and a reader that bypasses its cache.
+// NewApplier returns an Applier that uses the manager's client and a reader that bypasses its
+// cache.
 func NewApplier(cached client.Client, live client.Reader) *Applier {
 	return &Applier{client: cached, live: live, applied: map[childID]appliedState{}}
 }
@@ -73,7 +74,7 @@ func (a *Applier) Apply(
 		return nil
 	}
 	seen := editVersion(object)
-	// The configuration holds the server's answer afterwards.
+	// Apply overwrites config with the server's response.
 	if err := a.client.Apply(ctx, config, client.FieldOwner(resources.FieldOwner), client.ForceOwnership); err != nil {
 		return WriteError(id.kind, err)
 	}
@@ -101,7 +102,8 @@ func (a *Applier) Patch(ctx context.Context, before, after client.Object) error 
 	return nil
 }
 
-// Delete deletes the object unless it is gone, and never another one of the same name.
+// Delete deletes the object if it still exists. A precondition on the UID protects a newer object
+// of the same name.
 func (a *Applier) Delete(ctx context.Context, object client.Object, options ...client.DeleteOption) error {
 	err := a.client.Delete(ctx, object, append(options, client.Preconditions{UID: new(object.GetUID())})...)
 	if err == nil && object.GetDeletionTimestamp() == nil {
@@ -110,7 +112,8 @@ func (a *Applier) Delete(ctx context.Context, object client.Object, options ...c
 	return client.IgnoreNotFound(err)
 }
 
-// Find falls back to the API server, because the cache holds no foreign objects.
+// Find reads the object and reports whether it exists. After a cache miss it asks the API server,
+// because the cache holds only objects with the operator's label.
 func (a *Applier) Find(ctx context.Context, key types.NamespacedName, object client.Object) (bool, error) {
 	for _, reader := range []client.Reader{a.client, a.live} {
 		err := reader.Get(ctx, key, object)
@@ -130,14 +133,17 @@ func (a *Applier) EnsureOwner(ctx context.Context, owner, object client.Object) 
 		return err
 	}
 	of := metav1.GetControllerOf(object)
+	hasOwnerOfSameName := of != nil && of.Kind == resources.KindOf(owner) && of.Name == owner.GetName()
 	switch {
 	case metav1.IsControlledBy(object, owner) && object.GetDeletionTimestamp() == nil:
 		return nil
-	case resources.IsOrphanOf(owner, object), of != nil && of.Kind == resources.KindOf(owner) && of.Name == owner.GetName():
-		return reconciling.Waiting(conditions.ReasonChildTerminating, fmt.Sprintf("the previous %s %q is being deleted", resources.KindOf(object), object.GetName()))
+	case resources.IsOrphanOf(owner, object), hasOwnerOfSameName:
+		return reconciling.Waiting(conditions.ReasonChildTerminating,
+			fmt.Sprintf("the previous %s %q is being deleted", resources.KindOf(object), object.GetName()))
 	default:
 		return reconciling.Stalled(conditions.ReasonForeignObject, fmt.Sprintf(
-			"%s %q exists and does not belong to this resource: delete or rename it, or rename the resource", resources.KindOf(object), object.GetName()))
+			"%s %q exists and does not belong to this resource: delete or rename it, or rename the resource",
+			resources.KindOf(object), object.GetName()))
 	}
 }
 
@@ -147,8 +153,8 @@ func (a *Applier) isApplied(id childID, configHash string, object client.Object)
 	return a.applied[id] == appliedState{configHash, string(object.GetUID()), editVersion(object)}
 }
 
-// remember reports whether the write had a new result. It has none if a stale cache has caused the
-// same write again.
+// remember records the result of a write, and reports whether it differs from the previous one. It
+// does not if a stale cache has caused the same write again.
 func (a *Applier) remember(id childID, configHash string, object client.Object) (isNew bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -168,14 +174,14 @@ func (a *Applier) Forget(namespace, base string) {
 	}
 }
 
-// isChildName may be true for a child of another resource too, which then costs
-// one write that changes nothing.
+// isChildName reports whether name is base, or starts with base and a hyphen. It may be true for a
+// child of another resource too, which then costs one write that changes nothing.
 func isChildName(name, base string) bool {
-	return name == base || len(name) > len(base) && name[:len(base)+1] == base+"-"
+	return name == base || strings.HasPrefix(name, base+"-")
 }
 
-// editVersion changes with each edit by a user. The resource version also changes with the status,
-// and the generation misses labels and annotations.
+// editVersion returns a value that changes with each edit by a user. The resource version also
+// changes with the status, and the generation misses labels and annotations.
 func editVersion(object client.Object) string {
 	switch object.(type) {
 	case *appsv1.Deployment, *policyv1.PodDisruptionBudget, *batchv1.Job:
@@ -217,7 +223,8 @@ func convert(config runtime.ApplyConfiguration, object client.Object) error {
 	return nil
 }
 
-// logChild never logs a child's content, which holds values of the spec.
+// logChild logs a message with the child's kind and name. It never logs a child's content, which
+// holds values of the spec.
 func logChild(ctx context.Context, message string, object client.Object) {
 	ctrllog.FromContext(ctx).Info(message, "childKind", resources.KindOf(object), "child", object.GetName())
 }

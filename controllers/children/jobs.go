@@ -34,7 +34,7 @@ func (a *Applier) PodsOf(ctx context.Context, job *batchv1.Job, podLabels labels
 	return pods, nil
 }
 
-// DeleteJob deletes its pods too.
+// DeleteJob deletes the Job and its pods.
 func (a *Applier) DeleteJob(ctx context.Context, job *batchv1.Job) error {
 	if err := a.Delete(ctx, job, client.PropagationPolicy(metav1.DeletePropagationBackground)); err != nil {
 		return WriteError(resources.KindOf(job), err)
@@ -42,11 +42,13 @@ func (a *Applier) DeleteJob(ctx context.Context, job *batchv1.Job) error {
 	return nil
 }
 
-// JobRefusal says why the cluster has created no pod since newest, which may be nil. A Job reports
-// that in events only.
+// JobRefusal returns why the cluster refuses to create the Job's pods, or "". It reads events, the
+// only place where a Job reports that, and ignores those from before the newest pod, if there is
+// one.
 func (a *Applier) JobRefusal(ctx context.Context, job *batchv1.Job, newest *corev1.Pod) (string, error) {
 	var list eventsv1.EventList
-	err := a.live.List(ctx, &list, client.InNamespace(job.Namespace), client.MatchingFields{"regarding.uid": string(job.UID), "reason": "FailedCreate"})
+	err := a.live.List(ctx, &list, client.InNamespace(job.Namespace),
+		client.MatchingFields{"regarding.uid": string(job.UID), "reason": "FailedCreate"})
 	if err != nil || len(list.Items) == 0 {
 		return "", err
 	}
@@ -64,7 +66,7 @@ func lastSeen(e eventsv1.Event) time.Time {
 	return cmp.Or(e.DeprecatedLastTimestamp, e.CreationTimestamp).Time
 }
 
-// JobCondition is nil unless the condition is True.
+// JobCondition returns the Job's condition of that type if it is True, and otherwise nil.
 func JobCondition(job *batchv1.Job, condition batchv1.JobConditionType) *batchv1.JobCondition {
 	for i, c := range job.Status.Conditions {
 		if c.Type == condition && c.Status == corev1.ConditionTrue {
@@ -74,8 +76,8 @@ func JobCondition(job *batchv1.Job, condition batchv1.JobConditionType) *batchv1
 	return nil
 }
 
-// ExitOf is nil until the container has ended. A classic mesh sidecar never does, and neither does
-// its Job.
+// ExitOf returns how the container has ended, or nil if it has not. The Job's status is not enough,
+// because a service mesh sidecar can keep a Job running forever.
 func ExitOf(pod *corev1.Pod, container string) *corev1.ContainerStateTerminated {
 	for _, c := range pod.Status.ContainerStatuses {
 		if c.Name == container {

@@ -18,14 +18,16 @@ import (
 
 // A resource's author cannot read the operator's log, so conditions quote the API server.
 
-// maxRefusalLength leaves room for a policy's text behind the names of the policy and its binding.
+// maxRefusalLength limits the text that a condition quotes from the API server. It leaves room for
+// a policy's text behind the names of the policy and its binding.
 const maxRefusalLength = 900
 
 var (
-	// denial matches webhooks, ValidatingAdmissionPolicies and quotas. The first two choose their
-	// status code.
+	// denial matches the error text of a refusal by a webhook, a ValidatingAdmissionPolicy or a quota.
+	// The status code would not do, because the first two can choose it.
 	denial = regexp.MustCompile(`denied (the )?request|(exceeded|failed) quota`)
-	// refusedPodName differs with each attempt, and would cause a status write each time.
+	// refusedPodName matches the start of a refusal, up to the pod's name. That name differs with each
+	// attempt, and would cause a status write each time.
 	refusedPodName = regexp.MustCompile(`^(Error creating: |\(combined from similar events\): )*((pods|Pod) "[^"]*" is \w+: )?`)
 )
 
@@ -41,7 +43,8 @@ func WriteError(kind string, err error) error {
 	}
 }
 
-// LeaseRefusal returns nil unless a quota or a policy refuses the Lease of the namespace.
+// LeaseRefusal returns a StalledError if err says that a quota or a policy refuses the namespace's
+// Lease, and otherwise nil.
 func LeaseRefusal(err error) *reconciling.StalledError {
 	if err == nil {
 		return nil
@@ -55,7 +58,8 @@ func RetryMessage(err error) string {
 	return "the last reconcile failed and will be retried: " + cause(err)
 }
 
-// cause is the API server's answer. Other errors hold addresses that change with each attempt.
+// cause returns the API server's message in err, for use in a condition. Other errors are not
+// quoted, because they hold addresses that change with each attempt.
 func cause(err error) string {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {
@@ -68,10 +72,11 @@ func cause(err error) string {
 	return reconciling.Truncate(status.Status().Message, maxRefusalLength)
 }
 
-// PodsRefused says why the cluster creates no pods for the Deployment; empty: it does.
+// PodsRefused returns why the cluster refuses to create the Deployment's pods, or "".
 func PodsRefused(deployment *appsv1.Deployment) string {
 	for _, c := range deployment.Status.Conditions {
-		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue || c.Reason == "ReplicaSetCreateError" {
+		cannotCreatePods := c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue
+		if cannotCreatePods || c.Reason == "ReplicaSetCreateError" {
 			return RefusedPodsMessage(deployment, c.Message)
 		}
 	}
@@ -81,5 +86,6 @@ func PodsRefused(deployment *appsv1.Deployment) string {
 // RefusedPodsMessage quotes a refusal without the name of the pod.
 func RefusedPodsMessage(workload client.Object, refusal string) string {
 	return fmt.Sprintf("the cluster refuses pods of %s %q: %s",
-		resources.KindOf(workload), workload.GetName(), reconciling.Truncate(refusedPodName.ReplaceAllString(refusal, ""), maxRefusalLength))
+		resources.KindOf(workload), workload.GetName(),
+		reconciling.Truncate(refusedPodName.ReplaceAllString(refusal, ""), maxRefusalLength))
 }

@@ -22,18 +22,33 @@ var Catalog = []Condition{
 		Name: v1alpha1.ConditionReady, Healthy: "True",
 		Summary: "Ready is True when the resource is configured, its credentials work and a relay is running. " +
 			"Once the relays have started, it stays True during a backlog or an outage of the database or the broker. " +
-			"When it is False, its reason may also come from Stalled, Reconciling, DatabaseReachable, SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
+			"When it is False, its reason may also come from Stalled, Reconciling, " +
+			"DatabaseReachable, SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
 		Reasons: []Reason{
-			{ReasonRelaysRunning, "True", "At least one relay is ready.", "Nothing, unless the message mentions refused pods or a paused rollout."},
+			{
+				ReasonRelaysRunning, "True",
+				"At least one relay is ready.",
+				"Nothing, unless the message mentions refused pods or a paused rollout.",
+			},
 			{ReasonSuspended, "True", "`spec.suspend` is true.", "Set it to false to resume publishing."},
-			{ReasonRelaysNotReady, "False", "No relay is ready yet.", "Wait a minute, then check the pods' events for image, node or volume problems."},
-			{ReasonPodsRefused, "False", "The cluster refuses to create pods.", "Raise the quota or comply with the policy named in the message."},
+			{
+				ReasonRelaysNotReady, "False",
+				"No relay is ready yet.",
+				"Wait a minute, then check the pods' events for image, node or volume problems.",
+			},
+			{
+				ReasonPodsRefused, "False",
+				"The cluster refuses to create pods.",
+				"Raise the quota or comply with the policy named in the message.",
+			},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionStalled, Present: "only when True",
-		Summary: "The resource needs a fix from you, and recovers on its own once you have made it. Relays that are already running are not affected.\n\n" +
-			"A problem that waiting will not solve, such as a missing Secret, table or topic, also makes the resource Stalled after a minute. " +
+		Summary: "The resource needs a fix from you, and recovers on its own once you have made it. " +
+			"Relays that are already running are not affected.\n\n" +
+			"A problem that waiting will not solve, such as a missing Secret, " +
+			"table or topic, also makes the resource Stalled after a minute. " +
 			"You will find those reasons under Provisioned, DatabaseReachable, SchemaValid, BrokerReachable or SchemaRegistryReachable.",
 		Reasons: append([]Reason{
 			{
@@ -44,7 +59,8 @@ var Catalog = []Condition{
 			},
 			{
 				ReasonChildRejected, "True",
-				"One of the fleet's objects or the namespace's Lease was rejected by validation, a quota, an admission policy or a webhook. " +
+				"One of the fleet's objects or the namespace's Lease was rejected by validation, " +
+					"a quota, an admission policy or a webhook. " +
 					"A policy that rejects every write to the Deployment also blocks `suspend`.",
 				"Raise the quota, comply with the policy, or correct the field quoted in the message, which is usually under `spec.pod`. " +
 					"The operator retries within a minute. If a policy requires labels or annotations, " +
@@ -52,18 +68,21 @@ var Catalog = []Condition{
 			},
 			{
 				ReasonUndecodable, "True",
-				"The stored resource has a value that this version of the operator cannot read. It ignores the whole spec, including `suspend`, and reports only Ready and Stalled.",
+				"The stored resource has a value that this version of the operator cannot read. " +
+					"It ignores the whole spec, including `suspend`, and reports only Ready and Stalled.",
 				"Correct or remove the value named in the message.",
 			},
 			{
 				ReasonSettingsInvalid, "True",
 				"The spec translates into invalid relay settings, usually because a field contradicts `mapping` or its preset. " +
-					"Running relays keep their previous settings and are still scaled, but a new or suspended fleet does not start, and neither does a replay.",
+					"Running relays keep their previous settings and are still scaled, " +
+					"but a new or suspended fleet does not start, and neither does a replay.",
 				"Correct the fields named in the message. `relayfleet validate` catches these mistakes before you apply a file.",
 			},
 			{
 				ReasonPodMonitorUnknown, "True",
-				"`podMonitor.mode` is Create, but the PodMonitor CRD is not installed. If you remove the CRD, the operator notices within ten minutes.",
+				"`podMonitor.mode` is Create, but the PodMonitor CRD is not installed. " +
+					"If you remove the CRD, the operator notices within ten minutes.",
 				"Install the Prometheus operator, or remove `spec.podMonitor`.",
 			},
 			{
@@ -71,12 +90,21 @@ var Catalog = []Condition{
 				"The relay image does not support a field in the spec. Running relays keep their previous settings.",
 				"Update `spec.image`, unset it to use the operator's image, or remove the field named in the message.",
 			},
-			{ReasonRolloutStuck, "True", "No new relay has become ready for ten minutes, and there is no outage to explain it.", "Check the newest pods' events for image, node or volume problems."},
-			{ReasonTooManyFleets, "True", "The namespace already has as many OutboxRelays as the operator allows.", "Delete another OutboxRelay, or raise `--max-relays-per-namespace`."},
+			{
+				ReasonRolloutStuck, "True",
+				"No new relay has become ready for ten minutes, and there is no outage to explain it.",
+				"Check the newest pods' events for image, node or volume problems.",
+			},
+			{
+				ReasonTooManyFleets, "True",
+				"The namespace already has as many OutboxRelays as the operator allows.",
+				"Delete another OutboxRelay, or raise `--max-relays-per-namespace`.",
+			},
 			{
 				ReasonCloudRoleForbidden, "True",
 				"The spec requests a cloud role, but the operator runs with `--forbid-cloud-roles`.",
-				"Remove `spec.serviceAccount`, `identity.azure` and `identity.google`. For AWS, an administrator can [bind the role](../guides/aws-iam.md#give-the-pods-a-role).",
+				"Remove `spec.serviceAccount`, `identity.azure` and `identity.google`. " +
+					"For AWS, an administrator can [bind the role](../guides/aws-iam.md#give-the-pods-a-role).",
 			},
 		}, reasonsThatNeedAUser()...),
 	},
@@ -84,17 +112,33 @@ var Catalog = []Condition{
 		Name: v1alpha1.ConditionReconciling, Present: "only when True, never with Stalled",
 		Summary: "The operator is applying a change. The reason may also come from Provisioned.",
 		Reasons: []Reason{
-			{ReasonRolloutInProgress, "True", "New relays are replacing the old ones, each of which stops only after a new one is ready.", "Wait. If this persists, check why the newest pods do not start."},
-			{ReasonRolloutPaused, "True", "A change is waiting because of `kubectl rollout pause`. Scaling and `suspend` still work.", "Run `kubectl rollout resume` on the Deployment."},
+			{
+				ReasonRolloutInProgress, "True",
+				"New relays are replacing the old ones, each of which stops only after a new one is ready.",
+				"Wait. If this persists, check why the newest pods do not start.",
+			},
+			{
+				ReasonRolloutPaused, "True",
+				"A change is waiting because of `kubectl rollout pause`. Scaling and `suspend` still work.",
+				"Run `kubectl rollout resume` on the Deployment.",
+			},
 			reasonOf(problem.Ownership.Row(problem.RelaysOfBefore), "True"),
 			{ReasonPodsRefused, "True", "The cluster refuses to create new pods. The old relays keep running.", "See [Ready](#ready)."},
-			{ReasonSuspending, "True", "The relays are releasing their claims and stopping.", "Wait. This takes at most one lease plus 15 s."},
+			{
+				ReasonSuspending, "True",
+				"The relays are releasing their claims and stopping.",
+				"Wait. This takes at most one lease plus 15 s.",
+			},
 			{
 				ReasonChildTerminating, "True",
 				"Kubernetes is still deleting the namespace, or an object from an earlier resource with the same name.",
 				"Wait. If this persists, look for a finalizer on that object.",
 			},
-			{ReasonRetrying, "True", "The API server did not respond, or rejected a request.", "Read the error in the message or in the operator's log."},
+			{
+				ReasonRetrying, "True",
+				"The API server did not respond, or rejected a request.",
+				"Read the error in the message or in the operator's log.",
+			},
 		},
 	},
 	{
@@ -103,34 +147,54 @@ var Catalog = []Condition{
 		Reasons: []Reason{
 			{ReasonRelaysRunning, "True", "At least one relay is ready.", ""},
 			{ReasonSuspended, "True", "`spec.suspend` is true.", ""},
-			{ReasonRelaysNotReady, "False", "No relay is ready, so nothing is published.", "Check the pods of the Deployment named in the message."},
+			{
+				ReasonRelaysNotReady, "False",
+				"No relay is ready, so nothing is published.",
+				"Check the pods of the Deployment named in the message.",
+			},
 			{
 				ReasonUnmanagedRelays, "Unknown",
 				"None of the fleet's relays is ready, but a relay pod with the fleet's name is running outside its Deployment.",
 				"Delete the pod named in the message, or its owner.",
 			},
-			{ReasonWaitingForRelays, "Unknown", "The Deployment does not exist yet.", "See [Stalled](#stalled) and [Reconciling](#reconciling)."},
+			{
+				ReasonWaitingForRelays, "Unknown",
+				"The Deployment does not exist yet.",
+				"See [Stalled](#stalled) and [Reconciling](#reconciling).",
+			},
 		},
 	},
 	{
 		Name: v1alpha1.ConditionProvisioned, Healthy: "True", Present: "with `spec.provision`",
 		Summary: "This is the result of the Job `NAME-provision`, which [creates the table and the topic](../guides/provision.md). " +
-			"No new relay starts until the Job has succeeded, but existing ones keep running. If it fails, the operator runs it again within two minutes. " +
+			"No new relay starts until the Job has succeeded, but existing ones keep running. " +
+			"If it fails, the operator runs it again within two minutes. " +
 			"The reason may also come from DatabaseReachable, SchemaValid or BrokerReachable.",
 		Reasons: []Reason{
 			{ReasonProvisioned, "True", "Everything already existed or has been created.", ""},
-			{ReasonProvisioning, "False", "The Job is running. Building an index on a large table can take a while.", "Wait. If this persists, read the Job's log."},
+			{
+				ReasonProvisioning, "False",
+				"The Job is running. Building an index on a large table can take a while.",
+				"Wait. If this persists, read the Job's log.",
+			},
 			{
 				ReasonExistingRows, "False",
 				"The table contains rows that may already have been published.",
 				"Set `provision.table.existingRows` to say what should happen to the [existing rows](../guides/tables.md#existing-rows).",
 			},
 			{
-				string(problem.DestinationProtected), "False", "The table or topic does not exist, and this fleet or another one has already published using a different name.",
-				"If the message names another fleet and this one is a copy of it, give the copy a table of its own. Otherwise correct the name. " +
-					"Copy `destination.replaces` from the message only if you mean to [replace the table or topic](../guides/destination.md#change-a-fleets-topic-or-table).",
+				string(problem.DestinationProtected), "False",
+				"The table or topic does not exist, and this fleet or another one has already published using a different name.",
+				"If the message names another fleet and this one is a copy of it, give the copy a table of its own. " +
+					"Otherwise correct the name. " +
+					"Copy `destination.replaces` from the message only if you mean to " +
+					"[replace the table or topic](../guides/destination.md#change-a-fleets-topic-or-table).",
 			},
-			{ReasonProvisionFailed, "False", "The database or the broker rejected a change.", "Follow the advice in the message, and read the Job's log."},
+			{
+				ReasonProvisionFailed, "False",
+				"The database or the broker rejected a change.",
+				"Follow the advice in the message, and read the Job's log.",
+			},
 			{ReasonPodPending, "False", "The Job's pod is not starting.", "Check the pod's events for image, node or volume problems."},
 			{ReasonPodsRefused, "False", "The cluster refuses to create the Job's pod.", "See [Ready](#ready)."},
 			{ReasonSuspended, "Unknown", "`spec.suspend` is true, so no Job starts.", ""},
@@ -138,13 +202,15 @@ var Catalog = []Condition{
 	},
 	{
 		Name: v1alpha1.ConditionDatabaseReachable, Healthy: "True", Events: true,
-		Summary: "This condition turns False as soon as any relay reports a database problem. If only some relays are affected, the message says so.",
+		Summary: "This condition turns False as soon as any relay reports a database problem. " +
+			"If only some relays are affected, the message says so.",
 		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can use the database.", ""},
 			refusedCredentials(ReasonDatabaseCredentialsRefused),
 			{
 				ReasonNewConnectionsFail, "True",
-				"Warning: relays work on their open sessions, but one has [failed to open another](../guides/connections.md#when-the-server-refuses-new-connections).",
+				"Warning: relays work on their open sessions, " +
+					"but one has [failed to open another](../guides/connections.md#when-the-server-refuses-new-connections).",
 				"If the server is in a [smart shutdown](../operations/database.md#smart-shutdown), finish it with a fast one. " +
 					"Otherwise start from the step in the message. A relay that restarts meanwhile may be unable to connect.",
 			},
@@ -155,21 +221,32 @@ var Catalog = []Condition{
 		Name: v1alpha1.ConditionSchemaValid, Healthy: "True", Events: true,
 		Summary: "This is the result of the schema check. Even when it is True, the message may list [warnings](findings.md#warnings).",
 		Reasons: append([]Reason{
-			{ReasonValid, "True", "The table can serve as an outbox.", "If there are warnings, `relayfleet schema check` prints the fixes, and `relayfleet schema apply` adds what is missing."},
+			{
+				ReasonValid, "True",
+				"The table can serve as an outbox.",
+				"If there are warnings, `relayfleet schema check` prints the fixes, and `relayfleet schema apply` adds what is missing.",
+			},
 			{ReasonNotReported, "Unknown", "No relay has checked the table yet.", "See [DatabaseReachable](#databasereachable)."},
 		}, reasonsOf(append(problem.Schema.Rows(), problem.Unknown))...),
 	},
 	{
 		Name: v1alpha1.ConditionTableOwned, Healthy: "True", Events: true,
-		Summary: "Only one fleet at a time can work on a table and its partitions, since two would split the events between their destinations. " +
+		Summary: "Only one fleet at a time can work on a table and its partitions, " +
+			"since two would split the events between their destinations. " +
 			"Ownership is decided in the database, so it holds across namespaces and clusters.\n\n" +
-			"A second fleet keeps one relay on standby, which takes over 30 s after the owner's last relay has stopped, even if the owner was only suspended. " +
+			"A second fleet keeps one relay on standby, " +
+			"which takes over 30 s after the owner's last relay has stopped, even if the owner was only suspended. " +
 			"If the owner [protects its destination](../guides/destination.md), a fleet with a different destination cannot take over.",
 		Reasons: []Reason{
 			{ReasonOwned, "True", "No other fleet works on the table.", ""},
-			{ReasonRivalWaiting, "True", "Warning: another fleet, named in the message, is waiting for this table.", "Delete or suspend that fleet, or correct its table."},
 			{
-				ReasonDestinationUnprotected, "True", "Warning: `destination.protect` is true, but the relays cannot record the destination.",
+				ReasonRivalWaiting, "True",
+				"Warning: another fleet, named in the message, is waiting for this table.",
+				"Delete or suspend that fleet, or correct its table.",
+			},
+			{
+				ReasonDestinationUnprotected, "True",
+				"Warning: `destination.protect` is true, but the relays cannot record the destination.",
 				"Run `relayfleet schema apply` with `--role`. If the message mentions the image, update `spec.image`.",
 			},
 			reasonOf(problem.Ownership.Row(problem.TableOwnedBy), "False"),
@@ -177,12 +254,14 @@ var Catalog = []Condition{
 			reasonOf(problem.Ownership.Row(problem.TableNotOwned), "Unknown"),
 			{
 				ReasonDestinationUnprotected, "Unknown",
-				"The relays cannot record the destination, and `database.pooling` is [Transaction](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode).",
+				"The relays cannot record the destination, " +
+					"and `database.pooling` is [Transaction](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode).",
 				"Run `relayfleet schema apply` with `--role`.",
 			},
 			{
 				ReasonNotProven, "Unknown",
-				"`database.pooling` is [Transaction](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode), so no session can hold the ownership lock.",
+				"`database.pooling` is [Transaction](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode), " +
+					"so no session can hold the ownership lock.",
 				"Make sure that no other fleet uses the table.",
 			},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [DatabaseReachable](#databasereachable)."},
@@ -192,25 +271,38 @@ var Catalog = []Condition{
 		Name: v1alpha1.ConditionBrokerReachable, Healthy: "True", Events: true,
 		Summary: "This condition turns False as soon as any relay reports a problem with the broker or the topic.\n\n" +
 			"If some rows have a wrong topic while other topics are working, it stays True with a warning. " +
-			"Other topics count as working if the fleet has published an event in the last minute, or if no row has been inserted since it last published. " +
+			"Other topics count as working if the fleet has published an event in the last minute, " +
+			"or if no row has been inserted since it last published. " +
 			"The message can go on listing a wrong topic for up to `retry.maxBackoffSeconds` after its last row is gone.",
 		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can publish.", ""},
 			refusedCredentials(ReasonBrokerCredentialsRefused),
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
-			{ReasonTopicUnavailable, "True", "Warning: some rows have a topic that is missing or forbidden. They are retried, and other topics are working.", topicAction},
-			{ReasonTopicUnavailable, "False", "The topics or partitions in the message do not accept records. This is more than a warning because `spec.topic` is affected, there is an outage, or no other topic is working.", topicAction},
+			{
+				ReasonTopicUnavailable, "True",
+				"Warning: some rows have a topic that is missing or forbidden. They are retried, and other topics are working.",
+				topicAction,
+			},
+			{
+				ReasonTopicUnavailable, "False",
+				"The topics or partitions in the message do not accept records. " +
+					"This is more than a warning because `spec.topic` is affected, there is an outage, or no other topic is working.",
+				topicAction,
+			},
 		}, reasonsOf(append(problem.Broker.Rows(), problem.Unknown))...),
 	},
 	{
 		Name: v1alpha1.ConditionSchemaRegistryReachable, Healthy: "True", Events: true, Present: "with `spec.schemaRegistry`",
 		Summary: "This condition turns False as soon as any relay cannot read a schema. " +
-			"Running relays keep publishing events whose [schema is cached](../guides/schema-registry.md#outages). Other events wait, and new relays do not become ready.",
+			"Running relays keep publishing events whose [schema is cached](../guides/schema-registry.md#outages). " +
+			"Other events wait, and new relays do not become ready.",
 		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can read schemas.", ""},
 			refusedCredentials(ReasonRegistryCredentialsRefused),
 			{
-				ReasonVersionNotPinned, "True", "Warning: with `avroInput: Binary`, registering a new version would make consumers misread events that were written with the old one.",
+				ReasonVersionNotPinned, "True",
+				"Warning: with `avroInput: " +
+					"Binary`, registering a new version would make consumers misread events that were written with the old one.",
 				"[Pin the version](../guides/schema-registry.md#change-a-schema) that the application writes.",
 			},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
@@ -218,11 +310,17 @@ var Catalog = []Condition{
 	},
 	{
 		Name: v1alpha1.ConditionPublishing, Healthy: "True", Events: true,
-		Summary: "Each relay probes the table every 10 s, independently of its claims, so this condition turns False within a minute when publishing stops. " +
-			"If a dependency is the cause, the reason comes from DatabaseReachable, SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
+		Summary: "Each relay probes the table every 10 s, independently of its claims, " +
+			"so this condition turns False within a minute when publishing stops. " +
+			"If a dependency is the cause, the reason comes from DatabaseReachable, " +
+			"SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
 		Reasons: append([]Reason{
 			{ReasonProgressing, "True", "No eligible row is waiting, or the backlog is draining.", ""},
-			{ReasonNotReported, "Unknown", "No relay has reported a result yet, or the relay image is too old to probe.", "See [BacklogKnown](#backlogknown)."},
+			{
+				ReasonNotReported, "Unknown",
+				"No relay has reported a result yet, or the relay image is too old to probe.",
+				"See [BacklogKnown](#backlogknown).",
+			},
 			{ReasonSuspended, "Unknown", "`spec.suspend` is true.", ""},
 			{
 				ReasonTopicUnavailable, "False",
@@ -230,12 +328,17 @@ var Catalog = []Condition{
 					"With ExactlyOnce, they can [hold back other keys](messages.md#a-partition-or-a-topic-is-out).",
 				"Give the partitions a leader and enough replicas in sync.",
 			},
-			{ReasonCauseUnknown, "False", "An eligible row has been waiting for 30 s for no known reason.", "Look for locked rows, a slow broker and errors in the relays' logs."},
+			{
+				ReasonCauseUnknown, "False",
+				"An eligible row has been waiting for 30 s for no known reason.",
+				"Look for locked rows, a slow broker and errors in the relays' logs.",
+			},
 		}, reasonsOf(problem.Publishing.Rows())...),
 	},
 	{
 		Name: v1alpha1.ConditionBacklogKnown, Healthy: "True", Events: true,
-		Summary: "While this condition is not True, the fleet keeps its size. `status.backlog` then shows the last sample, so the real ages may be higher.",
+		Summary: "While this condition is not True, the fleet keeps its size. " +
+			"`status.backlog` then shows the last sample, so the real ages may be higher.",
 		Reasons: []Reason{
 			{ReasonSampled, "True", "A relay has sampled the backlog recently.", ""},
 			{
@@ -247,7 +350,8 @@ var Catalog = []Condition{
 				ReasonNoRelayAnswers, "False",
 				"Relays have been running for at least 30 s, but none of them responds to the operator.",
 				"Follow the advice in the message. If the relays are ready, " +
-					"check that your [network policies and service mesh](../operations/security.md#network) let the operator reach them on port 8080.",
+					"check that your [network policies and service mesh](../operations/security.md#network) " +
+					"let the operator reach them on port 8080.",
 			},
 			{ReasonWaitingForRelays, "Unknown", "The relays are still starting, or are restarting.", "See [Available](#available)."},
 			{ReasonSuspended, "Unknown", "`spec.suspend` is true.", ""},
@@ -265,12 +369,14 @@ var Catalog = []Condition{
 			},
 			{
 				ReasonCatchingUp, "False",
-				"The backlog is over its target, but is draining as planned. The message and `status.summary.drainSeconds` show the time left.",
+				"The backlog is over its target, but is draining as planned. " +
+					"The message and `status.summary.drainSeconds` show the time left.",
 				"Wait. The fleet needs no more relays.",
 			},
 			{
 				ReasonRateLimited, "False",
-				"The backlog is over its target, and the fleet is publishing as fast as its [rate limit](../guides/scaling.md#rate-limit) or a broker quota allows.",
+				"The backlog is over its target, " +
+					"and the fleet is publishing as fast as its [rate limit](../guides/scaling.md#rate-limit) or a broker quota allows.",
 				"Wait if the backlog is shrinking. Otherwise raise `maxEventsPerSecond` or the quota, because more relays do not help.",
 			},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
@@ -281,13 +387,22 @@ var Catalog = []Condition{
 		Summary: "After turning True, this condition recovers when the backlog has fallen to 90% of the limit.",
 		Reasons: []Reason{
 			{ReasonWithinLimits, "False", "The backlog is within `spec.backlog`.", ""},
-			{ReasonTooManyRows, "True", "The number of eligible and blocked rows exceeds `backlog.limitRows`. Counts of 10,000 or more are estimates.", "Check the other conditions for the cause."},
+			{
+				ReasonTooManyRows, "True",
+				"The number of eligible and blocked rows exceeds `backlog.limitRows`. Counts of 10,000 or more are estimates.",
+				"Check the other conditions for the cause.",
+			},
 			{
 				ReasonTableTooLarge, "True", "The table is larger than `backlog.limitBytes`.",
 				"Delete published rows with `retention`, and check that VACUUM is not blocked. " +
-					"The files do not shrink after a backlog, so you may have to [reclaim the space](../operations/database.md#get-the-space-back).",
+					"The files do not shrink after a backlog, " +
+					"so you may have to [reclaim the space](../operations/database.md#get-the-space-back).",
 			},
-			{ReasonCountingStops, "Unknown", "The relay image is too old to estimate the backlog, and it stops counting below `limitRows`.", "Update `spec.image`, lower `limitRows`, or use `limitBytes`."},
+			{
+				ReasonCountingStops, "Unknown",
+				"The relay image is too old to estimate the backlog, and it stops counting below `limitRows`.",
+				"Update `spec.image`, lower `limitRows`, or use `limitBytes`.",
+			},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
 		},
 	},
@@ -298,7 +413,8 @@ var Catalog = []Condition{
 			{ReasonNoFailedEvents, "False", "No row is FAILED.", ""},
 			{
 				ReasonNotRecorded, "False",
-				"The table's status column has [no FAILED value](../guides/claims-in-rows.md#failed-events), so rejected events are retried indefinitely.",
+				"The table's status column has [no FAILED value](../guides/claims-in-rows.md#failed-events), " +
+					"so rejected events are retried indefinitely.",
 				"Monitor the backlog age instead.",
 			},
 			{
@@ -311,25 +427,42 @@ var Catalog = []Condition{
 	},
 	{
 		Name: v1alpha1.ConditionScalingActive, Healthy: "True",
-		Summary: "This condition shows whether the fleet can change its size. `status.scaling.reason` explains [each decision](../guides/scaling.md#reasons).",
+		Summary: "This condition shows whether the fleet can change its size. " +
+			"`status.scaling.reason` explains [each decision](../guides/scaling.md#reasons).",
 		Reasons: []Reason{
 			{ReasonFollowingBacklog, "True", "The size follows the backlog.", ""},
 			{ReasonManual, "True", "`spec.replicas` sets the size.", ""},
 			{ReasonSuspended, "False", "`spec.suspend` is true.", ""},
-			{string(scaling.DatabaseUnavailable), "False", "No relay can use the database, so adding more would not help.", "See [DatabaseReachable](#databasereachable)."},
+			{
+				string(scaling.DatabaseUnavailable), "False",
+				"No relay can use the database, so adding more would not help.",
+				"See [DatabaseReachable](#databasereachable).",
+			},
 			{
 				string(scaling.BrokerUnavailable), "False",
 				"No relay can use the broker or the schema registry, or events are waiting for a partition, so adding more would not help.",
 				"See [BrokerReachable](#brokerreachable) and [SchemaRegistryReachable](#schemaregistryreachable).",
 			},
-			{string(scaling.TableOwnedBy), "False", "Another fleet owns the table, and one relay is on standby.", "See [TableOwned](#tableowned)."},
-			{string(scaling.RelaysOfBefore), "False", "All relays are waiting for those with the previous configuration to stop.", "See [Reconciling](#reconciling)."},
+			{
+				string(scaling.TableOwnedBy), "False",
+				"Another fleet owns the table, and one relay is on standby.",
+				"See [TableOwned](#tableowned).",
+			},
+			{
+				string(scaling.RelaysOfBefore), "False",
+				"All relays are waiting for those with the previous configuration to stop.",
+				"See [Reconciling](#reconciling).",
+			},
 			{
 				string(scaling.CredentialsInvalid), "False",
 				"Credentials are missing or rejected, so adding relays would not help.",
 				"See [DatabaseReachable](#databasereachable) and [BrokerReachable](#brokerreachable).",
 			},
-			{string(scaling.SampleUnavailable), "Unknown", "The backlog is unknown, so the fleet keeps its size.", "See [BacklogKnown](#backlogknown)."},
+			{
+				string(scaling.SampleUnavailable), "Unknown",
+				"The backlog is unknown, so the fleet keeps its size.",
+				"See [BacklogKnown](#backlogknown).",
+			},
 		},
 	},
 	{
@@ -339,15 +472,31 @@ var Catalog = []Condition{
 			{ReasonWithinLimits, "False", "No limit applies.", ""},
 			{string(scaling.LimitMin), "True", "Fewer relays would be enough.", "You can lower `scaling.minReplicas`."},
 			{string(scaling.LimitMax), "True", "More relays would help.", "Raise `scaling.maxReplicas` if the backlog is too old."},
-			{string(scaling.LimitTableOwner), "True", "Another fleet owns the table, so only a standby relay runs.", "See [TableOwned](#tableowned)."},
-			{string(scaling.LimitKeys), "True", "The backlog is concentrated in a few keys or shards, and only one relay at a time can work on each.", "Spread the load over more keys, or make relays faster."},
-			{string(scaling.LimitConnections), "True", "More relays would exceed `scaling.maxDatabaseConnections`.", "Raise the limit if the database has connections to spare."},
+			{
+				string(scaling.LimitTableOwner), "True",
+				"Another fleet owns the table, so only a standby relay runs.",
+				"See [TableOwned](#tableowned).",
+			},
+			{
+				string(scaling.LimitKeys), "True",
+				"The backlog is concentrated in a few keys or shards, and only one relay at a time can work on each.",
+				"Spread the load over more keys, or make relays faster.",
+			},
+			{
+				string(scaling.LimitConnections), "True",
+				"More relays would exceed `scaling.maxDatabaseConnections`.",
+				"Raise the limit if the database has connections to spare.",
+			},
 			{
 				string(scaling.LimitShards), "True",
 				"A table has 32 shards, so at most 32 relays run, even if `minReplicas` or `replicas` is higher.",
 				"Set 32 or fewer relays. For more throughput, use several tables.",
 			},
-			{string(scaling.LimitOperator), "True", "The recommended or requested size exceeds the operator's limit.", "Raise `--max-replicas`."},
+			{
+				string(scaling.LimitOperator), "True",
+				"The recommended or requested size exceeds the operator's limit.",
+				"Raise `--max-replicas`.",
+			},
 		},
 	},
 	{
@@ -372,10 +521,22 @@ var Catalog = []Condition{
 		Summary: "This condition shows whether consumers can rely on receiving each key's events in order.",
 		Reasons: []Reason{
 			{ReasonPartitionsUnchanged, "True", "No partition was added to the topic in the last hour.", ""},
-			{ReasonPartitionsAdded, "False", "Partitions were added to the topic, so keys may have moved.", "Let consumers catch up before you rely on ordering again."},
-			{ReasonSequenceNotRising, "False", "The [ordering column](../guides/ordering.md#the-ordering-column) is not guaranteed to increase, so relays claim nothing.", "See [SchemaValid](#schemavalid)."},
+			{
+				ReasonPartitionsAdded, "False",
+				"Partitions were added to the topic, so keys may have moved.",
+				"Let consumers catch up before you rely on ordering again.",
+			},
+			{
+				ReasonSequenceNotRising, "False",
+				"The [ordering column](../guides/ordering.md#the-ordering-column) is not guaranteed to increase, so relays claim nothing.",
+				"See [SchemaValid](#schemavalid).",
+			},
 			reasonOfWarning(problem.SequenceUnverified, "Unknown"),
-			{ReasonTopicsOfRows, "Unknown", "Rows choose their own topics, and relays do not monitor the partition counts of those.", "Let consumers catch up when you add partitions."},
+			{
+				ReasonTopicsOfRows, "Unknown",
+				"Rows choose their own topics, and relays do not monitor the partition counts of those.",
+				"Let consumers catch up when you add partitions.",
+			},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BrokerReachable](#brokerreachable)."},
 		},
 	},
@@ -399,7 +560,8 @@ var Catalog = []Condition{
 	},
 }
 
-const topicAction = "Create the topic, grant access to it, or repair it. If the name is a mistake, see [Rows with a wrong topic](../operations/failed-events.md#rows-with-a-wrong-topic)."
+const topicAction = "Create the topic, grant access to it, or repair it. " +
+	"If the name is a mistake, see [Rows with a wrong topic](../operations/failed-events.md#rows-with-a-wrong-topic)."
 
 // ReplayReasons are the reasons of an OutboxReplay, with the status of its condition Ready.
 var ReplayReasons = append([]Reason{
@@ -410,8 +572,16 @@ var ReplayReasons = append([]Reason{
 		"If `status.failedAgain` is above zero, [list those events](../operations/failed-events.md#find-them).",
 	},
 	{ReasonDiscarded, "True", "The discard is complete.", ""},
-	{ReasonMarkedFailed, "True", "The waiting rows of the selected topics have been marked FAILED.", "[Correct or discard those rows](../operations/failed-events.md#rows-with-a-wrong-topic)."},
-	{ReasonRelayMissing, "False", "The OutboxRelay does not exist.", "Create the OutboxRelay, or create another replay with the right name."},
+	{
+		ReasonMarkedFailed, "True",
+		"The waiting rows of the selected topics have been marked FAILED.",
+		"[Correct or discard those rows](../operations/failed-events.md#rows-with-a-wrong-topic).",
+	},
+	{
+		ReasonRelayMissing, "False",
+		"The OutboxRelay does not exist.",
+		"Create the OutboxRelay, or create another replay with the right name.",
+	},
 	{ReasonStarting, "False", "The Job's pod has not started.", "Wait. If this persists, check the events of the Job and its pod."},
 	{ReasonCounting, "False", "The dry run is counting the selected rows without changing them.", "Wait."},
 	{ReasonRunning, "False", "The replay is running.", "Wait."},
@@ -429,14 +599,20 @@ var ReplayReasons = append([]Reason{
 	{ReasonReplayFailed, "False", "Stalled: the Job's pods keep failing.", "Read the pod's log, then delete the Job to continue."},
 	{ReasonForeignObject, "False", "Stalled: another object has a name that the replay needs.", "See [Stalled](#stalled)."},
 	{ReasonChildRejected, "False", "Stalled: the API server rejects one of the replay's objects.", "See [Stalled](#stalled)."},
-	{ReasonCloudRoleForbidden, "False", "Stalled: the OutboxRelay requests a cloud role, which the operator forbids.", "See [Stalled](#stalled)."},
+	{
+		ReasonCloudRoleForbidden, "False",
+		"Stalled: the OutboxRelay requests a cloud role, which the operator forbids.",
+		"See [Stalled](#stalled).",
+	},
 	{ReasonSettingsInvalid, "False", "Stalled: the spec translates into invalid settings.", "See [Stalled](#stalled)."},
 	{ReasonUndecodable, "False", "Stalled: the replay or its OutboxRelay cannot be decoded.", "See [Stalled](#stalled)."},
 }, reasonsOf(append(problem.Replay.Rows(), problem.Unknown))...)
 
 func refusedCredentials(reason string) Reason {
 	return Reason{
-		reason, "True", "Warning: the credentials in the Secret are missing, malformed or rejected. Running relays keep using the previous ones until they restart.",
+		reason, "True",
+		"Warning: the credentials in the Secret are missing, malformed or rejected. " +
+			"Running relays keep using the previous ones until they restart.",
 		"Correct the Secret named in the message, or finish the [rotation](../operations/security.md#credentials) on the server. " +
 			"Do not restart the relays until the warning is gone.",
 	}
@@ -451,8 +627,8 @@ func reasonOfWarning(code problem.Code, status metav1.ConditionStatus) Reason {
 	return reasonOf(row, status)
 }
 
-// reasonsOf lists the reasons with which the rows make a condition False. Several rows can share a
-// reason, and a row without an action is never a reason itself.
+// reasonsOf converts problems into the reasons of a False condition. It skips duplicates, and
+// problems without an action, which never appear as a reason.
 func reasonsOf(rows []problem.Row) (reasons []Reason) {
 	for _, row := range rows {
 		if reason := reasonOf(row, "False"); row.Action != "" && !slices.Contains(reasons, reason) {
@@ -471,11 +647,13 @@ var conditionOf = map[problem.Dependency]string{
 	problem.Registry:  v1alpha1.ConditionSchemaRegistryReachable,
 }
 
-// reasonsThatNeedAUser lists the problems that Stalled repeats at once.
+// reasonsThatNeedAUser lists the problems that only a user can fix. They set the condition Stalled
+// without delay.
 func reasonsThatNeedAUser() (reasons []Reason) {
 	for _, row := range problem.Rows() {
 		if condition := conditionOf[row.Dependency]; condition != "" && row.Recovery == problem.NeedsUser {
-			reasons = append(reasons, Reason{row.Reason, "True", row.Meaning, fmt.Sprintf("See [%s](#%s).", condition, strings.ToLower(condition))})
+			action := fmt.Sprintf("See [%s](#%s).", condition, strings.ToLower(condition))
+			reasons = append(reasons, Reason{row.Reason, "True", row.Meaning, action})
 		}
 	}
 	return reasons

@@ -18,7 +18,7 @@ type Condition struct {
 	Healthy metav1.ConditionStatus
 	// Events is set if turning unhealthy and recovering each record an event.
 	Events bool
-	// Present says when the status has the condition; empty: always.
+	// Present says when the status has the condition. Empty means always.
 	Present string
 	Summary string
 	Reasons []Reason
@@ -31,7 +31,8 @@ type Reason struct {
 	Meaning, Action string
 }
 
-// IsUnhealthy is false for nil, for status Unknown, and for a type that this version does not know.
+// IsUnhealthy reports whether the condition's status indicates a problem. It is false for nil, for
+// status Unknown, and for a type that this version does not know.
 func IsUnhealthy(c *metav1.Condition) bool {
 	if c == nil || c.Status == metav1.ConditionUnknown {
 		return false
@@ -50,12 +51,13 @@ func IsWarning(c *metav1.Condition) bool {
 	return c != nil && c.Status == metav1.ConditionTrue &&
 		slices.Contains([]string{
 			ReasonRivalWaiting, ReasonDestinationUnprotected, ReasonTopicUnavailable, ReasonVersionNotPinned, ReasonNewConnectionsFail,
-			ReasonDatabaseCredentialsRefused, ReasonBrokerCredentialsRefused, ReasonRegistryCredentialsRefused, ReasonCollectorCredentialsRefused,
+			ReasonDatabaseCredentialsRefused, ReasonBrokerCredentialsRefused,
+			ReasonRegistryCredentialsRefused, ReasonCollectorCredentialsRefused,
 		}, c.Reason)
 }
 
-// Action says what to do about a reason. Where a condition only repeats the reason of another, it
-// is that one's action.
+// Action returns the advice for a condition's reason. If the reason is copied from another
+// condition, the advice comes from there too.
 func Action(condition, reason string) string {
 	var own, others []Reason
 	for _, c := range Catalog {
@@ -77,8 +79,8 @@ func ReplayAction(reason string) string {
 	return bestAction(reason, ReplayReasons, others)
 }
 
-// bestAction prefers the own action, unless it is missing or refers to another condition that has
-// one.
+// bestAction returns the action for the reason in own. If that is missing or only a link, it
+// prefers a concrete action for the same reason in others.
 func bestAction(reason string, own, others []Reason) (action string) {
 	if i := slices.IndexFunc(own, func(r Reason) bool { return r.Name == reason }); i >= 0 {
 		action = own[i].Action

@@ -65,8 +65,8 @@ var (
 	ReasonWithinTarget           = declare("WithinTarget")
 )
 
-// The warnings of credentials that fail. Each dependency has its own, because the views list a
-// reason once.
+// These reasons warn of refused credentials. Each dependency has its own, because Problems lists
+// each reason only once.
 var (
 	ReasonDatabaseCredentialsRefused  = declare("DatabaseCredentialsRefused")
 	ReasonBrokerCredentialsRefused    = declare("BrokerCredentialsRefused")
@@ -89,15 +89,15 @@ var (
 	ReasonVersionNotPinned = declare("VersionNotPinned")
 )
 
-// Reasons of a state that no condition has.
+// These reasons explain a fleet's State, and never appear in a condition.
 const (
 	ReasonBlockedByRetries = "BlockedByRetries"
-	// ReasonChangeNotSeen is found by the plugin, because the operator cannot report what it has not
-	// seen.
+	// ReasonChangeNotSeen means that the operator has not processed the current spec. Only the kubectl
+	// plugin can report that.
 	ReasonChangeNotSeen = "ChangeNotSeen"
 )
 
-// declared lets a test notice a reason that the catalog lacks.
+// declared collects all reasons, so that a test can check that the catalog has them.
 var declared []string
 
 func declare(reason string) string {

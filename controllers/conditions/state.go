@@ -16,7 +16,8 @@ import (
 // State is a fleet's health in one word. docs/reference/plugin.md explains each.
 type State string
 
-// The states. kubectl get, the plugin and the page all take them from Headline.
+// These are the states of a fleet. Headline chooses one for kubectl get, the plugin and the web
+// page.
 const (
 	Stalled      State = "Stalled"
 	NotReady     State = "NotReady"
@@ -31,7 +32,7 @@ const (
 	Publishing   State = "Publishing"
 )
 
-// States lists the worst first.
+// States lists all states, the worst first.
 var States = []State{Stalled, NotReady, Outage, Unknown, Behind, Blocked, FailedEvents, Warning, Updating, Suspended, Publishing}
 
 // Compare orders as States does, and puts every other state last.
@@ -46,7 +47,8 @@ func (s State) rank() int {
 	return len(States)
 }
 
-// stateOf is what a condition means when it is not healthy. All others mean Warning.
+// stateOf maps an unhealthy condition to the fleet's state. A condition that is not listed results
+// in Warning.
 var stateOf = map[string]State{
 	v1alpha1.ConditionStalled:                 Stalled,
 	v1alpha1.ConditionReady:                   NotReady,
@@ -65,20 +67,21 @@ var stateOf = map[string]State{
 	v1alpha1.ConditionProvisioned:             Updating,
 }
 
-// Problem is a condition that is not healthy. Its Type is empty if no condition says it.
+// Problem is an unhealthy condition with the state that it causes. Type is empty for a problem that
+// does not come from a condition.
 type Problem struct {
 	metav1.Condition
 
 	State State
 }
 
-// NewProblem returns a problem that no condition says.
+// NewProblem returns a problem that does not come from a condition.
 func NewProblem(state State, reason, message string) Problem {
 	return Problem{metav1.Condition{Reason: reason, Message: message}, state}
 }
 
-// Headline is a fleet's state with its cause. The problems are sorted, the worst first. A
-// suspension hides those that it causes.
+// Headline returns the fleet's overall state and its cause, given its problems with the worst
+// first. A suspended fleet is shown as Suspended, unless a problem may keep its relays running.
 func Headline(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus, problems []Problem) Problem {
 	doubt := slices.IndexFunc(problems, mayDefeatSuspension)
 	switch {
@@ -119,16 +122,21 @@ func Problems(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus
 	})
 }
 
-// isProblem includes two reasons of status Unknown: relays that claim nothing, and relays that the
-// operator cannot stop.
+// isProblem reports whether the condition belongs in the list of problems. Two reasons count even
+// with status Unknown: relays that claim nothing, and relays that the operator cannot stop.
 func isProblem(c metav1.Condition) bool {
-	return IsUnhealthy(&c) && c.Reason != ReasonSuspended || c.Reason == string(problem.TableNotOwned) || c.Reason == ReasonUnmanagedRelays
+	if c.Reason == string(problem.TableNotOwned) || c.Reason == ReasonUnmanagedRelays {
+		return true
+	}
+	return IsUnhealthy(&c) && c.Reason != ReasonSuspended
 }
 
-// effectsOfDependencies end when the dependency works again.
+// effectsOfDependencies lists the reasons that can be mere symptoms of a failed dependency, such as
+// the database or the broker.
 var effectsOfDependencies = []string{
 	ReasonRelaysNotReady, ReasonRolloutInProgress, ReasonTableNotSampled, ReasonBacklogOverTarget, ReasonCatchingUp, ReasonTooManyRows,
-	ReasonSequenceNotRising, ReasonCauseUnknown, string(problem.RowsNotServed), string(problem.RowsHidden), string(problem.ShardWithoutOwner), string(problem.TableNotOwned), string(problem.NotHeard),
+	ReasonSequenceNotRising, ReasonCauseUnknown, string(problem.RowsNotServed), string(problem.RowsHidden),
+	string(problem.ShardWithoutOwner), string(problem.TableNotOwned), string(problem.NotHeard),
 }
 
 // isEffect is true for a condition whose cause another condition states better.
@@ -139,7 +147,8 @@ func isEffect(status *v1alpha1.OutboxRelayStatus, c metav1.Condition) bool {
 	case slices.Contains(effectsOfDependencies, c.Reason) && slices.ContainsFunc(slices.Collect(maps.Values(conditionOf)), isFalse):
 		return true
 	case c.Reason == ReasonTooManyRows:
-		return isFalse(v1alpha1.ConditionBacklogWithinTarget) || len(b.BlockedBy) > 0 && ptr.Deref(b.Blocked, 0) > ptr.Deref(b.Eligible, 0)
+		isMostlyBlocked := len(b.BlockedBy) > 0 && ptr.Deref(b.Blocked, 0) > ptr.Deref(b.Eligible, 0)
+		return isFalse(v1alpha1.ConditionBacklogWithinTarget) || isMostlyBlocked
 	case c.Type == v1alpha1.ConditionReady: // A fleet that publishes during a change is updating, not down.
 		change := meta.FindStatusCondition(all, v1alpha1.ConditionReconciling)
 		return IsUnhealthy(change) && change.Reason == c.Reason && meta.IsStatusConditionTrue(all, v1alpha1.ConditionAvailable)
@@ -152,10 +161,11 @@ func isEffect(status *v1alpha1.OutboxRelayStatus, c metav1.Condition) bool {
 	}
 }
 
-// IsSampled is false while the status only keeps the last sample: it is old, or the relays have
-// lost the table since.
+// IsSampled reports whether status.backlog is current. It is not if the sample is old, or if the
+// relays have lost access to the table since.
 func IsSampled(status *v1alpha1.OutboxRelayStatus) bool {
-	if !meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionBacklogKnown) || status.Backlog == nil || status.Backlog.SampledAt == nil {
+	hasSample := status.Backlog != nil && status.Backlog.SampledAt != nil
+	if !hasSample || !meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionBacklogKnown) {
 		return false
 	}
 	return !slices.ContainsFunc(status.Conditions, func(c metav1.Condition) bool {
@@ -181,7 +191,8 @@ func withBlockedEvents(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRe
 		problems[failed].State = Blocked
 	case failed >= 0, ptr.Deref(b.OldestUnsentAgeSeconds, 0) <= int64(spec.Scaling.Effective().TargetBacklogAgeSeconds):
 	case topic < 0:
-		problems = append(problems, NewProblem(Blocked, ReasonBlockedByRetries, "events are blocked by an earlier event of their key that awaits a retry"))
+		problems = append(problems, NewProblem(Blocked, ReasonBlockedByRetries,
+			"events are blocked by an earlier event of their key that awaits a retry"))
 	case problems[topic].State == Warning:
 		problems[topic].State = Blocked
 	}

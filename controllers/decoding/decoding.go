@@ -68,7 +68,8 @@ func check(kind string, object []byte) error {
 	}
 }
 
-// checkQuantities names the field, which a quantity's own error does not.
+// checkQuantities validates the pod's resource requests and limits. Its error names the field,
+// which the error of the quantity parser does not.
 func checkQuantities(object []byte) error {
 	var relay struct {
 		Spec struct {

@@ -18,15 +18,18 @@ type transport struct{ next http.RoundTripper }
 
 func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(request)
-	if err == nil && response.StatusCode == http.StatusOK &&
-		strings.Contains(request.URL.Path, "/apis/"+v1alpha1.SchemeGroupVersion.String()+"/") &&
-		strings.HasPrefix(response.Header.Get("Content-Type"), "application/json") {
+	if err != nil || response.StatusCode != http.StatusOK {
+		return response, err
+	}
+	isOurAPI := strings.Contains(request.URL.Path, "/apis/"+v1alpha1.SchemeGroupVersion.String()+"/")
+	if isOurAPI && strings.HasPrefix(response.Header.Get("Content-Type"), "application/json") {
 		response.Body, response.ContentLength = &body{Closer: response.Body, source: json.NewDecoder(response.Body)}, -1
 	}
-	return response, err
+	return response, nil
 }
 
-// body filters one JSON document at a time, so a watch event is not delayed.
+// body is a response body in which undecodable objects are replaced. It reads one JSON document at
+// a time, so that watch events are not delayed.
 type body struct {
 	io.Closer
 

@@ -12,7 +12,7 @@ func (o Options) isInstalled() bool {
 	return o.Pod.Namespace != "" && (o.LeaderElection || !o.OutOfCluster)
 }
 
-// identity is the name under which the manager holds namespaces.
+// identity returns the holder name that the manager writes into namespace Leases.
 func (o Options) identity() (string, error) {
 	if o.isInstalled() {
 		return o.Pod.Namespace, nil

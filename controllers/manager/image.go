@@ -17,7 +17,8 @@ const managerContainer = "manager"
 func findRelayImage(ctx context.Context, reader client.Reader, o Options) (image resources.Image, err error) {
 	for _, name := range o.RelayPullSecrets {
 		if len(validation.IsDNS1123Subdomain(name)) > 0 {
-			return image, fmt.Errorf("--relay-image-pull-secrets has %q: write names of Secrets, without a namespace, separated by commas", name)
+			return image, fmt.Errorf("--relay-image-pull-secrets has %q: "+
+				"write names of Secrets, without a namespace, separated by commas", name)
 		}
 	}
 	image.Name = o.RelayImage
@@ -31,7 +32,8 @@ func findRelayImage(ctx context.Context, reader client.Reader, o Options) (image
 // ownImage reads the image of the manager's pod, which is the default for relays.
 func ownImage(ctx context.Context, reader client.Reader, pod client.ObjectKey) (resources.Image, error) {
 	if pod.Name == "" || pod.Namespace == "" {
-		return resources.Image{}, fmt.Errorf("the relays' image is unknown: set POD_NAME and POD_NAMESPACE of the manager's pod, or --relay-image")
+		return resources.Image{}, fmt.Errorf("the relays' image is unknown: " +
+			"set POD_NAME and POD_NAMESPACE of the manager's pod, or --relay-image")
 	}
 	var own corev1.Pod
 	if err := reader.Get(ctx, pod, &own); err != nil {

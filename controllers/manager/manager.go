@@ -47,7 +47,7 @@ const installNamespace = "relayfleet-system"
 type Options struct {
 	// PollInterval is the time between two polls of a fleet, at least backlog.MinInterval.
 	PollInterval time.Duration
-	// RelayImage is the relays' image; empty: that of the pod named by Pod.
+	// RelayImage is the relays' image. Empty means the image of the manager's own pod.
 	RelayImage string
 	// RelayPullSecrets name Secrets, in the namespace of each fleet, that all relays pull with.
 	RelayPullSecrets []string
@@ -73,7 +73,7 @@ type Options struct {
 	// a self-signed one.
 	MetricsCertificate string
 
-	// Reader asks a relay for its report; nil: over HTTP.
+	// Reader asks a relay for its report. The default uses HTTP.
 	Reader backlog.Reader
 	// Metrics registers the operator's metrics; nil: the registry that the manager serves.
 	Metrics prometheus.Registerer
@@ -81,7 +81,7 @@ type Options struct {
 	SkipNameValidation bool
 }
 
-// NewScheme knows every kind that the operator reads or writes.
+// NewScheme returns a scheme with every kind that the operator reads or writes.
 func NewScheme() (*runtime.Scheme, error) {
 	scheme := runtime.NewScheme()
 	if err := clientgoscheme.AddToScheme(scheme); err != nil {
@@ -138,7 +138,11 @@ func New(ctx context.Context, config *rest.Config, o Options) (manager.Manager, 
 	fleets := outboxrelay.Options{
 		Options: shared, Namespace: cmp.Or(o.Pod.Namespace, installNamespace), Limits: o.Limits, Upgrades: o.Upgrades, Metrics: o.Metrics,
 	}
-	return m, errors.Join(outboxrelay.Add(ctx, m, fleets), outboxreplay.Add(m, shared, o.Limits.ForbidCloudRoles), addUndecodableObjects(ctx, m, o))
+	return m, errors.Join(
+		outboxrelay.Add(ctx, m, fleets),
+		outboxreplay.Add(m, shared, o.Limits.ForbidCloudRoles),
+		addUndecodableObjects(ctx, m, o),
+	)
 }
 
 func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
@@ -189,8 +193,8 @@ func addNamespaceOwner(m manager.Manager, o Options) (*namespaces.Owner, error) 
 	return namespaceOwner, nil
 }
 
-// awaitAPIServer waits instead of exiting: the kubelet's restart back-off would delay the manager
-// by up to five minutes.
+// awaitAPIServer waits until the API server responds. If the manager exited instead, the kubelet's
+// restart back-off would delay it by up to five minutes.
 func awaitAPIServer(ctx context.Context, config *rest.Config, log logr.Logger) error {
 	config = rest.CopyConfig(config)
 	config.Timeout = 5 * time.Second
@@ -202,7 +206,8 @@ func awaitAPIServer(ctx context.Context, config *rest.Config, log logr.Logger) e
 	err = wait.PollUntilContextCancel(ctx, time.Second, true, func(context.Context) (bool, error) {
 		_, err := server.ServerVersion()
 		refused, isAnswer := errors.AsType[*apierrors.StatusError](err)
-		if err == nil || isAnswer && refused.ErrStatus.Code < http.StatusInternalServerError {
+		isClientError := isAnswer && refused.ErrStatus.Code < http.StatusInternalServerError
+		if err == nil || isClientError {
 			return true, nil
 		}
 		if err.Error() != lastError {

@@ -11,7 +11,8 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 )
 
-// requestsPerSecond bounds the reviews that unauthenticated clients can cause at the API server.
+// requestsPerSecond limits requests for metrics, and so the token reviews that unauthenticated
+// clients can cause at the API server.
 const requestsPerSecond = 50
 
 // newMetricsFilter returns controller-runtime's filter, which admits tokens that may GET the path,

@@ -18,14 +18,16 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// undecodableObjects names the cache's placeholders in a readiness check and a metric.
+// undecodableObjects reports the resources that cannot be decoded, in a readiness check and a
+// metric.
 type undecodableObjects struct{ cache client.Reader }
 
 var undecodableMetric = prometheus.NewDesc("relayfleet_undecodable_object",
 	"A stored resource that this version of the operator cannot decode.", []string{"namespace", "name", "kind"}, nil)
 
 func addUndecodableObjects(ctx context.Context, m manager.Manager, o Options) error {
-	// A standby manager has not started the controller that watches replays.
+	// Start the informer here, because a standby manager does not run the controller that watches
+	// replays.
 	if _, err := m.GetCache().GetInformer(ctx, &v1alpha1.OutboxReplay{}, cache.BlockUntilSynced(false)); err != nil {
 		return fmt.Errorf("watch replays: %w", err)
 	}
@@ -53,7 +55,8 @@ func (u undecodableObjects) each(ctx context.Context, visit func(client.Object))
 	return nil
 }
 
-// check leaves the cause out, because probes are served without authentication.
+// check fails readiness while a resource cannot be decoded. It leaves the cause out, because probes
+// are served without authentication.
 func (u undecodableObjects) check(request *http.Request) error {
 	var found []error
 	err := u.each(request.Context(), func(object client.Object) {
@@ -62,14 +65,15 @@ func (u undecodableObjects) check(request *http.Request) error {
 	return errors.Join(append(found, err)...)
 }
 
-// Describe is for prometheus.Collector.
+// Describe implements prometheus.Collector.
 func (undecodableObjects) Describe(descriptions chan<- *prometheus.Desc) {
 	descriptions <- undecodableMetric
 }
 
-// Collect is for prometheus.Collector. There is no series until the cache is filled.
+// Collect implements prometheus.Collector. There is no series until the cache is filled.
 func (u undecodableObjects) Collect(metrics chan<- prometheus.Metric) {
 	_ = u.each(context.Background(), func(object client.Object) {
-		metrics <- prometheus.MustNewConstMetric(undecodableMetric, prometheus.GaugeValue, 1, object.GetNamespace(), object.GetName(), resources.KindOf(object))
+		metrics <- prometheus.MustNewConstMetric(undecodableMetric, prometheus.GaugeValue, 1,
+			object.GetNamespace(), object.GetName(), resources.KindOf(object))
 	})
 }

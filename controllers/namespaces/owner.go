@@ -36,8 +36,8 @@ import (
 const (
 	// LeaseName is the name of the Lease in each namespace.
 	LeaseName = "relayfleet"
-	// LeaderLeaseName is that of leader election, in the namespace that names an installation as a
-	// holder.
+	// LeaderLeaseName is the name of the leader election Lease, which is in the operator's own
+	// namespace.
 	LeaderLeaseName = "relayfleet-controller"
 	// Duration is how long the Lease outlasts a crashed operator.
 	Duration = 15 * time.Minute
@@ -51,7 +51,7 @@ const (
 	releaseTimeout = 10 * time.Second
 )
 
-// Options configure New.
+// Options configure NewOwner.
 type Options struct {
 	Client client.Client
 	// Live bypasses the cache.
@@ -85,7 +85,7 @@ type namespace struct {
 	otherHolder string
 }
 
-// NewOwner acquires no Lease until Holds or Start is called.
+// NewOwner returns an Owner, which acquires no Lease until Holds or Start is called.
 func NewOwner(options Options) *Owner {
 	return &Owner{Options: options, namespaces: map[string]*namespace{}}
 }
@@ -145,8 +145,9 @@ func (o *Owner) acquire(ctx context.Context, name string, now time.Time) (otherH
 	return "", o.write(ctx, lease, now, Duration)
 }
 
-// write also creates the Lease with an update. Unlike a create request, RBAC can restrict that by
-// name. It fails if the Lease changed since it was read.
+// write stores the Lease with this operator as its holder, and fails if it has changed since it was
+// read. Even a new Lease is written with an update, because RBAC cannot restrict a create request
+// by name.
 func (o *Owner) write(ctx context.Context, lease *coordinationv1.Lease, now time.Time, duration time.Duration) error {
 	lease.Spec.HolderIdentity = new(o.Holder)
 	lease.Spec.RenewTime = new(metav1.NewMicroTime(now))
@@ -164,10 +165,11 @@ func expiry(lease *coordinationv1.Lease) time.Time {
 	return lease.Spec.RenewTime.Add(time.Duration(ptr.Deref(lease.Spec.LeaseDurationSeconds, 0)) * time.Second)
 }
 
-// IsAbandoned is true if the holder has released the Lease, or has missed its renewal by more than
-// a takeover takes.
+// IsAbandoned reports whether the Lease is released or expired, or its renewal is more than two
+// minutes overdue, which is longer than a change of leader takes.
 func IsAbandoned(lease *coordinationv1.Lease, now time.Time) bool {
-	return ptr.Deref(lease.Spec.HolderIdentity, "") == "" || now.After(expiry(lease)) || now.Sub(lease.Spec.RenewTime.Time) > renewEvery+2*time.Minute
+	isReleased := ptr.Deref(lease.Spec.HolderIdentity, "") == ""
+	return isReleased || now.After(expiry(lease)) || now.Sub(lease.Spec.RenewTime.Time) > renewEvery+2*time.Minute
 }
 
 func (o *Owner) reportHolderChange(name, previous, current string) {

@@ -15,10 +15,12 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// The database tells fleets apart by the resource's uid, which a restore changes. Adopted
-// relays therefore hold the table against their replacements, which never become ready.
+// The database identifies a fleet by the resource's UID, which changes in a restore from backup.
+// Adopted relays therefore count as another fleet, and their replacements cannot become ready until
+// they stop and release the table.
 
-// handoverWindow covers the 30 s until a relay takes over a free table, and the polls around them.
+// handoverWindow is how long new relays may take to get the table from adopted ones. It covers the
+// 30 s until a relay takes over a free table, and the polls around them.
 const handoverWindow = 90 * time.Second
 
 // findAdoptedRelays finds relay pods that have this resource's name but were not created for it.
@@ -33,7 +35,7 @@ func (r *reconciler) findAdoptedRelays(ctx context.Context, s *relayScope) error
 		switch pod := &list.Items[i]; {
 		case pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded:
 		case s.deployment == nil || metav1.GetControllerOfNoCopy(pod) == nil:
-			s.unmanagedPod = max(s.unmanagedPod, pod.Name) // The cache's order changes; a message must not.
+			s.unmanagedPod = max(s.unmanagedPod, pod.Name) // max keeps the message stable, whatever the order of the list.
 		case !resources.IsCreatedFor(s.relay, pod.Labels) && pod.DeletionTimestamp == nil:
 			s.hasAdoptedRelays, s.state.adoptedRelaysSeen = true, s.now
 		}
@@ -41,7 +43,8 @@ func (r *reconciler) findAdoptedRelays(ctx context.Context, s *relayScope) error
 	return nil
 }
 
-// isInHandover reports whether the fleet that holds the table is assumed to be the adopted relays.
+// isInHandover reports whether adopted relays ran recently. If another fleet seems to own the table
+// during that time, it is assumed to be those relays.
 func (s *relayScope) isInHandover() bool {
 	return s.now.Sub(s.state.adoptedRelaysSeen) < handoverWindow
 }
@@ -50,8 +53,8 @@ func (s *relayScope) unmanagedPodMessage() string {
 	return fmt.Sprintf("relay pod %q is not controlled by this resource and may be publishing: delete the pod or its owner", s.unmanagedPod)
 }
 
-// adoptChildren also adopts children that this reconcile does not apply, so that a delete removes
-// them all.
+// adoptChildren adopts the resource's orphaned children. That includes those which this reconcile
+// does not apply, so that deleting the resource removes them all.
 func (r *reconciler) adoptChildren(ctx context.Context, s *relayScope) error {
 	name := resources.Name(s.relay)
 	for _, object := range []client.Object{

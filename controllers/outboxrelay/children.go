@@ -26,7 +26,8 @@ func (r *reconciler) hasForbiddenCloudRole(s *relayScope) bool {
 	return r.limits.ForbidCloudRoles && resources.BindsCloudRole(&s.relay.Spec)
 }
 
-// applyServiceAccount also takes a role away that was bound before the operator forbade it.
+// applyServiceAccount applies the relays' ServiceAccount. If the operator forbids cloud roles, it
+// removes an AWS role that was bound earlier.
 func (r *reconciler) applyServiceAccount(ctx context.Context, s *relayScope) error {
 	account := resources.ServiceAccount(s.relay)
 	if r.hasForbiddenCloudRole(s) {
@@ -39,12 +40,13 @@ func (r *reconciler) checkCloudRole(_ context.Context, s *relayScope) error {
 	if !r.hasForbiddenCloudRole(s) {
 		return nil
 	}
-	return reconciling.Stalled(conditions.ReasonCloudRoleForbidden, "the operator runs with --forbid-cloud-roles: remove spec.serviceAccount, identity.azure and identity.google; "+
-		"for AWS, an administrator can bind the role to the service account "+resources.Name(s.relay))
+	return reconciling.Stalled(conditions.ReasonCloudRoleForbidden,
+		"the operator runs with --forbid-cloud-roles: remove spec.serviceAccount, identity.azure and identity.google; "+
+			"for AWS, an administrator can bind the role to the service account "+resources.Name(s.relay))
 }
 
-// removeForbiddenCloudRole runs whichever step has ended the reconcile, so that a fleet with
-// another problem loses its role too.
+// removeForbiddenCloudRole takes a forbidden cloud role away from the fleet's pods. It runs even
+// after a failed step, so that a fleet with another problem loses its role too.
 func (r *reconciler) removeForbiddenCloudRole(ctx context.Context, s *relayScope) error {
 	if !r.hasForbiddenCloudRole(s) {
 		return nil
@@ -74,17 +76,19 @@ func (r *reconciler) removeIdentityTokens(ctx context.Context, s *relayScope) er
 	return nil
 }
 
-// maxSettingsProblemsLength has room for about five problems, which one wrong preset can cause.
+// maxSettingsProblemsLength limits the message about invalid settings. It has room for about five
+// problems, which one wrong preset can cause.
 const maxSettingsProblemsLength = 900
 
-// applySettings does not roll out settings that relays would refuse. The CRD lacks the rules that
-// depend on a preset.
+// applySettings renders the relays' settings and applies their ConfigMap. Invalid settings make the
+// resource Stalled instead. The CRD cannot catch them all, because some rules depend on the preset.
 func (r *reconciler) applySettings(ctx context.Context, s *relayScope) error {
 	var err error
 	s.settings, err = resources.RenderSettings(s.relay)
 	if err != nil {
 		problems := reconciling.Truncate(strings.ReplaceAll(err.Error(), "\n", "; "), maxSettingsProblemsLength)
-		stalled := reconciling.Stalled(conditions.ReasonSettingsInvalid, "the spec results in invalid relay "+problems+s.runningRelaysNote())
+		stalled := reconciling.Stalled(conditions.ReasonSettingsInvalid,
+			"the spec results in invalid relay "+problems+s.runningRelaysNote())
 		return errors.Join(stalled, r.scaleRunningRelays(ctx, s))
 	}
 	err = r.applier.Apply(ctx, s.relay, resources.ConfigMap(s.relay, s.settings), &corev1.ConfigMap{})
@@ -147,8 +151,8 @@ func (r *reconciler) applySize(ctx context.Context, s *relayScope) error {
 	return nil
 }
 
-// removeOldSettings keeps the newest few for a rollback. During a rollout it keeps all, because
-// relays of any older template may have to restart.
+// removeOldSettings deletes old settings ConfigMaps, but keeps the newest few for a rollback.
+// During a rollout it keeps all, because relays of any older template may have to restart.
 func (r *reconciler) removeOldSettings(ctx context.Context, s *relayScope) error {
 	if !isRolledOut(s.deployment, s.state.templateGeneration) {
 		return nil

@@ -55,9 +55,9 @@ type reconciler struct {
 
 	namespaceOwner *namespaces.Owner
 	upgrades       *upgrades.Queue
-	// image is the relays' image where the resource names none.
+	// image is the relays' image unless spec.image is set.
 	image resources.Image
-	// namespace is the operator's own.
+	// namespace is the namespace in which the operator runs.
 	namespace string
 	now       func() time.Time
 }
@@ -74,9 +74,10 @@ type relayScope struct {
 	drain    time.Duration
 	drains   bool
 	settings resources.Settings
-	// provisioning is zero until that step has run.
+	// provisioning is the result of the provision step, or zero before it has run.
 	provisioning provisioning
-	// upgrade has no name until applyDeployment has run.
+	// upgrade is the fleet's entry in the upgrade queue. Its name is empty until applyDeployment has
+	// run.
 	upgrade upgrades.Fleet
 	// deployment is nil until it exists. refused is set if the API server rejects its update.
 	deployment *appsv1.Deployment
@@ -89,7 +90,7 @@ type relayScope struct {
 	owner string
 	// recheckAfter is the time until a condition expires.
 	recheckAfter time.Duration
-	// metadataProblem says why a child lacks spec.commonMetadata. It ends no reconcile.
+	// metadataProblem says why a child lacks spec.commonMetadata. It does not stop the reconcile.
 	metadataProblem error
 	// problem is the error that ended the reconcile early.
 	problem error
@@ -126,7 +127,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	for _, step := range []func(context.Context, *relayScope) error{
 		r.loadState,
-		r.keepSpelling,
+		r.keepImplicitDefaults,
 		r.findAdoptedRelays,
 		r.adoptChildren,
 		r.updateCommonMetadata,
@@ -173,8 +174,8 @@ func (r *reconciler) forget(key types.NamespacedName) {
 	r.upgrades.Forget(key)
 }
 
-// result always sets the priority: otherwise a resource from the initial list would keep the lowest
-// one.
+// result decides when to reconcile again. It always sets the priority: otherwise a resource from
+// the initial list would keep the lowest one.
 func (s *relayScope) result() (reconcile.Result, error) {
 	if reconciling.IsRetried(s.problem) {
 		return reconcile.Result{Priority: new(0)}, s.problem
@@ -227,6 +228,7 @@ func (r *reconciler) loadState(ctx context.Context, s *relayScope) error {
 func (r *reconciler) reportStalled(ctx context.Context, relay *v1alpha1.OutboxRelay, problem *reconciling.StalledError) error {
 	key := client.ObjectKeyFromObject(relay)
 	r.upgrades.Blocked(ctx, r.now(), key)
-	r.metrics.set(key, fleetSnapshot{OutboxRelayStatus: v1alpha1.OutboxRelayStatus{Conditions: reconciling.StalledConditions(relay, problem)}})
+	status := v1alpha1.OutboxRelayStatus{Conditions: reconciling.StalledConditions(relay, problem)}
+	r.metrics.set(key, fleetSnapshot{OutboxRelayStatus: status})
 	return reconciling.WriteStalled(ctx, r.client, r.events, relay, relay.Status.Conditions, problem)
 }

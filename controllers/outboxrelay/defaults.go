@@ -9,15 +9,15 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// The API server writes three defaults into every spec that it reads. An earlier CRD left them out,
-// and the settings, the pod template and the inputs of provisioning are known by hashes. So a
-// default that has only become explicit would replace the relays, and as a change by the user it
-// would even bypass the upgrade queue.
+// The API server fills in defaults for mapping.preset, kafka.compression and destination.protect,
+// which an earlier CRD left empty. The operator detects changes by hashes, so a default that has
+// only become explicit would look like a change by the user. It would replace the relays, and even
+// bypass the upgrade queue.
 
-// keepSpelling leaves those defaults out of the reconcile's copy of the spec if the Deployment was
-// made without them. Either spelling means the same to the relays of every version.
-func (r *reconciler) keepSpelling(_ context.Context, s *relayScope) error {
-	all := spellings(s.relay.Spec)
+// keepImplicitDefaults removes the explicit defaults from this reconcile's copy of the spec if the
+// Deployment was made without them. Both forms mean the same to relays of every version.
+func (r *reconciler) keepImplicitDefaults(_ context.Context, s *relayScope) error {
+	all := equivalentSpecs(s.relay.Spec)
 	s.relay.Spec = all[0]
 	if s.deployment == nil {
 		return nil
@@ -39,9 +39,9 @@ func (r *reconciler) keepSpelling(_ context.Context, s *relayScope) error {
 	return nil
 }
 
-// spellings returns the ways to write a spec for an earlier CRD. The first has preset and
-// compression written out.
-func spellings(spec v1alpha1.OutboxRelaySpec) (all []v1alpha1.OutboxRelaySpec) {
+// equivalentSpecs returns the spec with and without each default that an earlier CRD left empty.
+// The first result has preset and compression written out.
+func equivalentSpecs(spec v1alpha1.OutboxRelaySpec) (all []v1alpha1.OutboxRelaySpec) {
 	if !spec.Destination.IsProtected() {
 		spec.Destination.Protect = nil
 	}

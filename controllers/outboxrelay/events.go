@@ -27,8 +27,9 @@ func (r *reconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1a
 			continue
 		}
 		was := meta.FindStatusCondition(before.Conditions, info.Name)
+		isAlreadyReported := needsAttention(was) && was.Reason == now.Reason && was.Status == now.Status
 		switch {
-		case needsAttention(now) && (!needsAttention(was) || was.Reason != now.Reason || was.Status != now.Status):
+		case needsAttention(now) && !isAlreadyReported:
 			recorded[now.Reason] = true
 			r.events.Eventf(relay, nil, corev1.EventTypeWarning, now.Reason, "Check", "%s", now.Message)
 		case now.Status == info.Healthy && !needsAttention(now) && needsAttention(was):
@@ -92,16 +93,16 @@ func (r *reconciler) recordScaleEvent(relay *v1alpha1.OutboxRelay, before, after
 }
 
 func scaled(before, after v1alpha1.OutboxRelayStatus) (from, to int32, changed bool) {
-	if before.Scaling == nil || before.Scaling.DesiredReplicas == nil ||
-		after.Scaling == nil || after.Scaling.DesiredReplicas == nil {
+	was, is := valueOf(before.Scaling).DesiredReplicas, valueOf(after.Scaling).DesiredReplicas
+	if was == nil || is == nil {
 		return 0, 0, false
 	}
-	from, to = *before.Scaling.DesiredReplicas, *after.Scaling.DesiredReplicas
+	from, to = *was, *is
 	return from, to, from != to
 }
 
-// Package children logs the writes to children, and writeStatus the conditions. Nothing is logged
-// for a fleet at rest.
+// The functions below log changes of size, rollouts and upgrades. Package children logs the writes
+// to children, and writeStatus the conditions. Nothing is logged for an unchanged fleet.
 
 // logSize logs a decision that changes the size.
 func logSize(ctx context.Context, from int32, d scaling.Decision) {
@@ -114,7 +115,8 @@ func logSize(ctx context.Context, from int32, d scaling.Decision) {
 	case from == 0:
 		message = "starting the fleet"
 	}
-	ctrllog.FromContext(ctx).Info(message, "from", from, "to", d.Desired, "reason", d.Reason, "limitedBy", d.LimitedBy, "message", d.Message)
+	ctrllog.FromContext(ctx).Info(message,
+		"from", from, "to", d.Desired, "reason", d.Reason, "limitedBy", d.LimitedBy, "message", d.Message)
 }
 
 // logRollout logs a new pod template. The rollout has ended when the condition Reconciling is
@@ -123,7 +125,8 @@ func logRollout(ctx context.Context, s *relayScope, fleet resources.Fleet, gener
 	if s.deployment == nil || generation == s.state.templateGeneration { // A stale cache shows the change again.
 		return
 	}
-	ctrllog.FromContext(ctx).Info("rollout started", "image", fleet.Image, "settings", fleet.Settings, "operatorUpgrade", s.upgrade.StartedAt.Equal(s.now))
+	ctrllog.FromContext(ctx).Info("rollout started",
+		"image", fleet.Image, "settings", fleet.Settings, "operatorUpgrade", s.upgrade.StartedAt.Equal(s.now))
 }
 
 // logUpgradeQueue logs when a fleet begins to wait for its upgrade.

@@ -16,8 +16,8 @@ import (
 type kafkaClusterState struct {
 	// id is the cluster that the relays have reported last, and previous the one before it.
 	id, previous string
-	// recordedUntil is the time up to which the relays' moves have their events. After a restart it is
-	// that of the last status.
+	// recordedUntil is the time of the last move for which an event was recorded. After a restart it
+	// is the time of the sample in the status.
 	recordedUntil time.Time
 }
 
@@ -47,7 +47,8 @@ func (r *reconciler) recordClusterMoves(s *relayScope) {
 	}
 }
 
-// twoClustersMessage names the answers that disagree. It is empty if no relay reports them.
+// twoClustersMessage describes two brokers that belong to different Kafka clusters. It is empty if
+// no relay reports such a pair.
 func twoClustersMessage(o backlog.Observation) string {
 	pair := o.DisagreeingBrokers()
 	if pair == nil {

@@ -55,7 +55,8 @@ func (r *reconciler) checkFleetLimit(ctx context.Context, s *relayScope) error {
 		r.limits.Fleets))
 }
 
-// isOlder breaks ties by name, because a restore creates many resources in one second.
+// isOlder reports whether a was created before b. It breaks ties by name, because a restore creates
+// many resources in one second.
 func isOlder(a, b *v1alpha1.OutboxRelay) bool {
 	if order := a.CreationTimestamp.Compare(b.CreationTimestamp.Time); order != 0 {
 		return order < 0

@@ -21,9 +21,9 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// updateCommonMetadata brings spec.commonMetadata to the children that exist. Applying would miss
-// Jobs, earlier settings and a Deployment whose rollout is held back. A refusal stops no other
-// step, because a policy may refuse every change of a Job that has long ended.
+// updateCommonMetadata patches spec.commonMetadata into all existing children. The apply steps
+// would miss Jobs, earlier settings and a Deployment whose rollout is waiting. A refused patch does
+// not stop the reconcile, because a policy may refuse every change to a finished Job.
 func (r *reconciler) updateCommonMetadata(ctx context.Context, s *relayScope) error {
 	var reader client.Reader = r.client
 	if !equality.Semantic.DeepEqual(s.state.commonMetadata, s.relay.Spec.CommonMetadata) {
@@ -52,7 +52,7 @@ func (r *reconciler) updateCommonMetadata(ctx context.Context, s *relayScope) er
 
 func (r *reconciler) updateMetadataOf(ctx context.Context, relay *v1alpha1.OutboxRelay, child client.Object) error {
 	owner := metav1.GetControllerOfNoCopy(child)
-	if owner == nil || owner.UID != relay.UID && owner.Kind != "OutboxReplay" {
+	if owner == nil || (owner.UID != relay.UID && owner.Kind != "OutboxReplay") {
 		return nil
 	}
 	labels, annotations := resources.WithCommonMetadata(relay, child)

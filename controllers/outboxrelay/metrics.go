@@ -27,7 +27,7 @@ type fleetSnapshot struct {
 	v1alpha1.OutboxRelayStatus
 	// outdated is set while the fleet waits in the upgrade queue.
 	outdated bool
-	// wrongTopics are named by rows, and are missing or forbidden.
+	// wrongTopics lists the missing or forbidden topics that rows refer to.
 	wrongTopics []report.RefusingTopic
 }
 
@@ -59,7 +59,8 @@ func gaugeOf(name, help string, value func(fleetSnapshot) (float64, bool)) fleet
 }
 
 var fleetGauges = append([]fleetGauge{
-	gaugeOf("backlog_age_seconds", "How long the oldest event that can be published has waited; the last known value while the backlog is unknown.",
+	gaugeOf("backlog_age_seconds",
+		"How long the oldest event that can be published has waited; the last known value while the backlog is unknown.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.OldestEligibleAgeSeconds })),
 	gaugeOf("backlog_target_seconds", "The age above which the fleet grows.", ofScaling(func(s *v1alpha1.ScalingStatus) *int32 {
 		if s.Effective == nil {
@@ -75,7 +76,8 @@ var fleetGauges = append([]fleetGauge{
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Blocked })),
 	gaugeOf("estimated_rows", "An estimate of eligible plus blocked rows, while counting has stopped at its cap.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.EstimatedRows })),
-	gaugeOf("oldest_unsent_age_seconds", "Age of the oldest row that is neither SENT nor FAILED; the last known value while the backlog is unknown.",
+	gaugeOf("oldest_unsent_age_seconds",
+		"Age of the oldest row that is neither SENT nor FAILED; the last known value while the backlog is unknown.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.OldestUnsentAgeSeconds })),
 	gaugeOf("events_in_doubt", "Events that delivery ExactlyOnce may have published twice since the table's journal was created.",
 		func(s fleetSnapshot) (float64, bool) { return known(s.EventsInDoubt) }),
@@ -89,19 +91,23 @@ var fleetGauges = append([]fleetGauge{
 	gaugeOf("spare_relays", "Number of ready relays that have no shards.", func(s fleetSnapshot) (float64, bool) {
 		return float64(s.SpareReplicas), conditions.IsSampled(&s.OutboxRelayStatus)
 	}),
-	gaugeOf("outdated", "Whether the fleet waits in the queue for an upgrade to the operator's version.", func(s fleetSnapshot) (float64, bool) {
-		if s.outdated {
-			return 1, true
-		}
-		return 0, true
-	}),
+	gaugeOf("outdated", "Whether the fleet waits in the queue for an upgrade to the operator's version.",
+		func(s fleetSnapshot) (float64, bool) {
+			if s.outdated {
+				return 1, true
+			}
+			return 0, true
+		}),
 }, conditionGauges()...)
 
-// blockedBy has at most ten series for a fleet.
-var blockedBy = prometheus.NewDesc("relayfleet_fleet_blocked_by", "1 for a FAILED row that blocks others.", []string{"namespace", "name", "id"}, nil)
+// blockedBy is the metric for FAILED rows that block others. It has at most ten series for a fleet.
+var blockedBy = prometheus.NewDesc("relayfleet_fleet_blocked_by", "1 for a FAILED row that blocks others.",
+	[]string{"namespace", "name", "id"}, nil)
 
-// wrongTopic has at most report.MaxRefusingTopics series for a fleet.
-var wrongTopic = prometheus.NewDesc("relayfleet_fleet_wrong_topic", "1 for a missing or forbidden topic that rows refer to.", []string{"namespace", "name", "topic"}, nil)
+// wrongTopic is the metric for missing or forbidden topics. It has at most report.MaxRefusingTopics
+// series for a fleet.
+var wrongTopic = prometheus.NewDesc("relayfleet_fleet_wrong_topic", "1 for a missing or forbidden topic that rows refer to.",
+	[]string{"namespace", "name", "topic"}, nil)
 
 // conditionGauges has a metric for every condition: 1 is True, 0 is False.
 func conditionGauges() (gauges []fleetGauge) {
@@ -160,7 +166,7 @@ func known[N int32 | int64](n *N) (float64, bool) {
 	return float64(*n), true
 }
 
-// Describe is for prometheus.Collector.
+// Describe implements prometheus.Collector.
 func (m *fleetMetrics) Describe(descriptions chan<- *prometheus.Desc) {
 	for _, g := range fleetGauges {
 		descriptions <- g.description
@@ -169,7 +175,7 @@ func (m *fleetMetrics) Describe(descriptions chan<- *prometheus.Desc) {
 	descriptions <- wrongTopic
 }
 
-// Collect is for prometheus.Collector.
+// Collect implements prometheus.Collector.
 func (m *fleetMetrics) Collect(metrics chan<- prometheus.Metric) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

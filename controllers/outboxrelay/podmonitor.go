@@ -33,8 +33,11 @@ func (r *reconciler) applyPodMonitor(ctx context.Context, s *relayScope) error {
 			return err
 		}
 	}
-	if last := s.state.podMonitor; last != nil && last.configHash == configHash && (!wanted || s.now.Unix()-last.at < int64(reconciling.ResyncInterval.Seconds())) {
-		return nil
+	if last := s.state.podMonitor; last != nil && last.configHash == configHash {
+		isResyncDue := wanted && s.now.Unix()-last.at >= int64(reconciling.ResyncInterval.Seconds())
+		if !isResyncDue {
+			return nil
+		}
 	}
 	s.state.podMonitor = nil
 	err := r.syncPodMonitor(ctx, s.relay, monitor, wanted)

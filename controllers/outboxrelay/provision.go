@@ -32,11 +32,12 @@ import (
 type provisioning struct {
 	status          metav1.ConditionStatus
 	reason, message string
-	// succeededFor is set when the Job has succeeded.
+	// succeededFor is the hash of the inputs for which the Job has succeeded, or empty.
 	succeededFor string
 }
 
-// provisionFailure outlasts its Job, so that the conditions do not change while the next one runs.
+// provisionFailure describes why the last provisioning Job failed. It outlasts its Job, so that the
+// conditions do not change while the next one runs.
 type provisionFailure struct {
 	reason, message string
 	recovery        problem.Recovery
@@ -44,8 +45,8 @@ type provisionFailure struct {
 	since time.Time
 }
 
-// provision holds a new pod template back until the table and the topic are ready for it. The
-// relays that run can still be scaled.
+// provision runs the Job of spec.provision, and holds a new pod template back until the table and
+// the topic are ready for it. The relays that run can still be scaled.
 func (r *reconciler) provision(ctx context.Context, s *relayScope) error {
 	if s.relay.Spec.Provision == (v1alpha1.Provision{}) {
 		return r.removeProvisionJob(ctx, s, false)
@@ -55,13 +56,18 @@ func (r *reconciler) provision(ctx context.Context, s *relayScope) error {
 		return err
 	}
 	isDone := s.state.newestStatus(s.relay).ProvisionedFor == inputs
+	needsRepair := isDone && !s.relay.Spec.Suspend && s.needsReprovisioning()
 	switch {
-	case isDone && (s.relay.Spec.Suspend || !s.lacksProvisioned()):
+	case isDone && !needsRepair:
 		s.provisioning = provisioned(inputs)
 		s.state.provisionFailure = nil
 		return r.removeProvisionJob(ctx, s, true)
 	case s.relay.Spec.Suspend:
-		s.provisioning = provisioning{status: metav1.ConditionUnknown, reason: conditions.ReasonSuspended, message: "the fleet is suspended"}
+		s.provisioning = provisioning{
+			status:  metav1.ConditionUnknown,
+			reason:  conditions.ReasonSuspended,
+			message: "the fleet is suspended",
+		}
 		return r.removeProvisionJob(ctx, s, false)
 	}
 	err = r.runProvisionJob(ctx, s, inputs, isDone)
@@ -78,14 +84,17 @@ func provisioned(inputs string) provisioning {
 	return provisioning{metav1.ConditionTrue, conditions.ReasonProvisioned, "everything that spec.provision asks for is in place", inputs}
 }
 
-// lacksProvisioned is true if relays miss what another run would make, as in a new database.
-func (s *relayScope) lacksProvisioned() bool {
+// needsReprovisioning reports whether the relays find something missing that another run of the Job
+// would create, for example in a new database.
+func (s *relayScope) needsReprovisioning() bool {
 	p, creatable := s.relay.Spec.Provision, []problem.Code{problem.TableMissing, problem.ColumnsMissing, problem.PermissionDenied}
-	return p.Table != nil && slices.Contains(creatable, schemaHealth(s.observation).code) ||
-		p.Topic != nil && brokerHealth(s.observation).code == problem.TopicMissing
+	tableNeedsRepair := p.Table != nil && slices.Contains(creatable, schemaHealth(s.observation).code)
+	topicNeedsRepair := p.Topic != nil && brokerHealth(s.observation).code == problem.TopicMissing
+	return tableNeedsRepair || topicNeedsRepair
 }
 
-// provisionProblem is nil once the Job has succeeded.
+// provisionProblem returns the error that makes the rollout wait for the Job. It is nil once the
+// Job has succeeded.
 func (s *relayScope) provisionProblem() error {
 	p, failure := s.provisioning, s.state.provisionFailure
 	switch {
@@ -98,7 +107,8 @@ func (s *relayScope) provisionProblem() error {
 	}
 }
 
-// recordProvisionFailure keeps the time of the first failure.
+// recordProvisionFailure remembers a failure of the Job. If the reason is unchanged, it keeps the
+// time of the first failure.
 func (s *relayScope) recordProvisionFailure(reason, message string, recovery problem.Recovery) {
 	since := s.now
 	if last := s.state.provisionFailure; last != nil && last.reason == reason {
@@ -107,7 +117,8 @@ func (s *relayScope) recordProvisionFailure(reason, message string, recovery pro
 	s.state.provisionFailure = &provisionFailure{reason, message, recovery, since}
 }
 
-// unfinishedProvisioning names the last failure, if there was one.
+// unfinishedProvisioning returns the condition for a Job that has not succeeded yet. It names the
+// last failure, if there was one.
 func (s *relayScope) unfinishedProvisioning() provisioning {
 	if failure := s.state.provisionFailure; failure != nil {
 		return provisioning{status: metav1.ConditionFalse, reason: failure.reason, message: failure.message}
@@ -116,7 +127,8 @@ func (s *relayScope) unfinishedProvisioning() provisioning {
 	return provisioning{status: metav1.ConditionFalse, reason: conditions.ReasonProvisioning, message: message}
 }
 
-// setProvisioned leaves the condition as it is if an earlier step has failed.
+// setProvisioned sets the condition Provisioned and status.provisionedFor. It leaves the condition
+// as it is if an earlier step has failed.
 func (s *relayScope) setProvisioned(status *v1alpha1.OutboxRelayStatus) {
 	switch p := s.provisioning; {
 	case s.relay.Spec.Provision == v1alpha1.Provision{}:
@@ -129,15 +141,18 @@ func (s *relayScope) setProvisioned(status *v1alpha1.OutboxRelayStatus) {
 }
 
 const (
-	// A failed Job stays for a quarter of the time since the first failure, within these bounds.
+	// These bound the delay before a failed Job is retried, which is a quarter of the time since the
+	// first failure.
 	shortestProvisionDelay, longestProvisionDelay = 10 * time.Second, 90 * time.Second
-	// podPatience is the usual time to schedule a pod and pull its image.
-	podPatience = 30 * time.Second
-	// repairDelay gives the relays time to notice what a Job has made.
+	// podStartTimeout is the usual time to schedule a pod and pull its image.
+	podStartTimeout = 30 * time.Second
+	// repairDelay is the minimum time between a successful Job and its next run. It gives the relays
+	// time to notice what a Job has made.
 	repairDelay = time.Minute
 )
 
-// runProvisionJob takes the Job one step further, and sets s.provisioning.
+// runProvisionJob creates the Job, deletes an outdated one or reads its result, and sets
+// s.provisioning. isRepair means that a Job has already succeeded for the same inputs.
 func (r *reconciler) runProvisionJob(ctx context.Context, s *relayScope, inputs string, isRepair bool) error {
 	s.provisioning = s.unfinishedProvisioning()
 	wanted, err := r.wantedProvisionJob(s, isRepair)
@@ -161,8 +176,9 @@ func (r *reconciler) runProvisionJob(ctx context.Context, s *relayScope, inputs 
 	return r.followProvisionJob(ctx, s, &job, inputs, isRepair)
 }
 
-// wantedProvisionJob leaves Skip out of a repair. The record of that choice may be what is missing,
-// and the Job would then give up a backlog.
+// wantedProvisionJob builds the provisioning Job. A repeated run omits existingRows: Skip. The
+// database may have lost the record that rows were already skipped, and the Job would then skip
+// unpublished events.
 func (r *reconciler) wantedProvisionJob(s *relayScope, isRepair bool) (*applybatchv1.JobApplyConfiguration, error) {
 	relay := s.relay.DeepCopy()
 	if table := relay.Spec.Provision.Table; isRepair && table != nil && table.ExistingRows == "Skip" {
@@ -208,8 +224,9 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	return r.repeatAfter(ctx, s, job, exit.FinishedAt.Add(delay))
 }
 
-// describePublications is one text for all publications, because Kubernetes merges events that
-// differ only in their text. The Job's result is untrusted, so the names are clamped.
+// describePublications joins the warnings about PostgreSQL publications into one text, because
+// Kubernetes merges events that differ only in their text. The Job's result is untrusted, so the
+// names are clamped.
 func describePublications(publications []report.Publication) string {
 	var warnings []string
 	for _, p := range publications {
@@ -227,8 +244,8 @@ func describePublications(publications []report.Publication) string {
 	return strings.Join(warnings, "; ")
 }
 
-// provisionExit is nil while the Job runs. It falls back on the Job's conditions, because a pod can
-// be deleted.
+// provisionExit returns how the Job's container has ended, or nil while it runs. It falls back on
+// the Job's conditions, because the pod may have been deleted.
 func provisionExit(job *batchv1.Job, pods []corev1.Pod) *corev1.ContainerStateTerminated {
 	if len(pods) > 0 {
 		if exit := children.ExitOf(&pods[0], resources.ProvisionContainer); exit != nil {
@@ -244,11 +261,13 @@ func provisionExit(job *batchv1.Job, pods []corev1.Pod) *corev1.ContainerStateTe
 	return nil
 }
 
-// followProvisionPod reports a pod that does not start, for which a Job waits for ever.
+// followProvisionPod records a failure if the pod stays Pending, because the Job itself would wait
+// forever.
 func (s *relayScope) followProvisionPod(pod *corev1.Pod) {
 	switch last := valueOf(s.state.provisionFailure).reason; {
-	case pod.Status.Phase == corev1.PodPending && s.now.Sub(pod.CreationTimestamp.Time) > podPatience:
-		s.recordProvisionFailure(conditions.ReasonPodPending, fmt.Sprintf("pod %q does not start: see its events", pod.Name), problem.Misconfigured)
+	case pod.Status.Phase == corev1.PodPending && s.now.Sub(pod.CreationTimestamp.Time) > podStartTimeout:
+		message := fmt.Sprintf("pod %q does not start: see its events", pod.Name)
+		s.recordProvisionFailure(conditions.ReasonPodPending, message, problem.Misconfigured)
 	case last == conditions.ReasonPodPending || last == conditions.ReasonPodsRefused:
 		s.state.provisionFailure = nil
 	}
@@ -272,8 +291,9 @@ func (r *reconciler) repeatAfter(ctx context.Context, s *relayScope, job *batchv
 	return r.applier.DeleteJob(ctx, job)
 }
 
-// removeProvisionJob can keep a Job that is complete, for its log. One that a sidecar holds never
-// is.
+// removeProvisionJob deletes the provisioning Job. With keepSucceeded, a running or complete Job
+// stays for its log. Any other, such as one that a sidecar keeps from completing, is deleted
+// repairDelay after its container has ended.
 func (r *reconciler) removeProvisionJob(ctx context.Context, s *relayScope, keepSucceeded bool) error {
 	var job batchv1.Job
 	if err := r.client.Get(ctx, provisionKey(s), &job); err != nil || !resources.Owns(s.relay, &job) {
@@ -281,9 +301,13 @@ func (r *reconciler) removeProvisionJob(ctx context.Context, s *relayScope, keep
 	}
 	if keepSucceeded {
 		pods, err := r.applier.PodsOf(ctx, &job, resources.ProvisionLabels(s.relay))
-		exit := provisionExit(&job, pods)
-		if err != nil || exit == nil || children.JobCondition(&job, batchv1.JobComplete) != nil || s.now.Sub(exit.FinishedAt.Time) < repairDelay {
+		if err != nil {
 			return err
+		}
+		exit := provisionExit(&job, pods)
+		isRunning, isComplete := exit == nil, children.JobCondition(&job, batchv1.JobComplete) != nil
+		if isRunning || isComplete || s.now.Sub(exit.FinishedAt.Time) < repairDelay {
+			return nil
 		}
 	}
 	return r.applier.DeleteJob(ctx, &job)

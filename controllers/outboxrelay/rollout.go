@@ -12,7 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// isRolledOut ignores the size, because scaling is not a rollout.
+// isRolledOut reports whether all pods have the current template. It ignores the size, because
+// scaling is not a rollout.
 func isRolledOut(deployment *appsv1.Deployment, templateGeneration int64) bool {
 	if deployment == nil {
 		return false
@@ -24,11 +25,15 @@ func isRolledOut(deployment *appsv1.Deployment, templateGeneration int64) bool {
 
 func (s *relayScope) isRolloutStuck() bool {
 	d := s.deployment
-	return d != nil && isStuck(d) && !arePodsRefused(d) && d.Status.ObservedGeneration >= d.Generation && !isRolledOut(d, s.state.templateGeneration)
+	if d == nil || isRolledOut(d, s.state.templateGeneration) {
+		return false
+	}
+	isStatusCurrent := d.Status.ObservedGeneration >= d.Generation
+	return isStatusCurrent && isStuck(d) && !arePodsRefused(d)
 }
 
-// previousRelaysNote ends a message about a rollout, which could otherwise read as if nothing were
-// published.
+// previousRelaysNote returns a suffix for messages about a rollout, saying that the previous relays
+// still publish. It is empty if there are none.
 func (s *relayScope) previousRelaysNote() string {
 	if d := s.deployment; d == nil || d.Status.Replicas <= d.Status.UpdatedReplicas {
 		return ""
@@ -44,7 +49,10 @@ func (s *relayScope) runningRelaysNote() string {
 }
 
 func (s *relayScope) isRolloutPaused() bool {
-	return s.deployment != nil && s.deployment.Spec.Paused && !s.relay.Spec.Suspend && !isRolledOut(s.deployment, s.state.templateGeneration)
+	if s.deployment == nil || s.relay.Spec.Suspend {
+		return false
+	}
+	return s.deployment.Spec.Paused && !isRolledOut(s.deployment, s.state.templateGeneration)
 }
 
 func rolloutPausedMessage(deployment *appsv1.Deployment) string {

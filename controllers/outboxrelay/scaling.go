@@ -36,7 +36,8 @@ func policyOf(spec v1alpha1.Scaling, maxSampleAge time.Duration) scaling.Policy 
 
 func inSeconds(n int32) time.Duration { return time.Duration(n) * time.Second }
 
-// decideSize takes the current size from the in-memory state, because the cache may be behind.
+// decideSize makes the scaling decision and records it in the history. It takes the current size
+// from the in-memory state, because the cache may be behind.
 func (r *reconciler) decideSize(ctx context.Context, s *relayScope) error {
 	state, sample := s.state, sampleOf(s)
 	state.history = scaling.Observe(s.now, s.policy, sample, state.history)
@@ -50,7 +51,12 @@ func (r *reconciler) decideSize(ctx context.Context, s *relayScope) error {
 	s.decision = s.caps(r.limits).Apply(s.decision)
 	if isFirst := state.desired == 0 && s.relay.Status.Scaling == nil; !isFirst && state.desired != s.decision.Desired {
 		state.history = state.history.Scaled(s.now, sample, s.decision)
-		change := v1alpha1.ScaleChange{Time: statusTime(s.now), From: state.desired, To: s.decision.Desired, Reason: string(s.decision.Reason)}
+		change := v1alpha1.ScaleChange{
+			Time:   statusTime(s.now),
+			From:   state.desired,
+			To:     s.decision.Desired,
+			Reason: string(s.decision.Reason),
+		}
 		state.recent = append([]v1alpha1.ScaleChange{change}, state.recent[:min(len(state.recent), maxRecent-1)]...)
 	}
 	logSize(ctx, state.desired, s.decision)
@@ -110,7 +116,9 @@ func sampleOf(s *relayScope) scaling.Sample {
 	}
 	if total, longest, known := s.observation.Busy(); known {
 		sample.Backlog.Busy = &scaling.Busy{
-			Total: time.Duration(total.Millis) * time.Millisecond, Longest: time.Duration(longest) * time.Millisecond, Published: total.Published,
+			Total:     time.Duration(total.Millis) * time.Millisecond,
+			Longest:   time.Duration(longest) * time.Millisecond,
+			Published: total.Published,
 		}
 	}
 	if keys := b.ActiveKeys; keys != nil && *keys > maxKeys {
@@ -119,9 +127,9 @@ func sampleOf(s *relayScope) scaling.Sample {
 	return sample
 }
 
-// eligibleEstimate takes the blocked rows out of the relay's estimate. With claims in rows, both
-// counts come from the same first rows of the table, whose share of blocked ones must then stand
-// for the rest.
+// eligibleEstimate returns the relay's estimate of the backlog without the blocked rows. With
+// claims in rows, only the first rows of the table are counted, so their share of blocked rows is
+// assumed for the rest.
 func eligibleEstimate(b report.Backlog) int64 {
 	switch {
 	case b.EstimatedRows == 0:
@@ -133,21 +141,26 @@ func eligibleEstimate(b report.Backlog) int64 {
 	}
 }
 
-// isRateLimited ignores the reports of relays that still have a limit which the spec has dropped.
+// isRateLimited reports whether the fleet has reached spec.maxEventsPerSecond. It ignores the
+// reports of relays that still have a limit which the spec has dropped.
 func (s *relayScope) isRateLimited() bool {
 	return s.relay.Spec.MaxEventsPerSecond > 0 && s.observation.RateLimited()
 }
 
-// maxKeys is how many relays a fleet can have: more keys limit nothing.
+// maxKeys is the number of active keys above which keys cannot limit scaling, because no fleet has
+// more relays than that.
 const maxKeys = 100
 
-// credentialCodes would affect additional relays too, because all have the same credentials.
-var credentialCodes = []problem.Code{problem.CredentialsMissing, problem.CredentialsInvalid, problem.AuthenticationFailed, problem.TLSTooWeak}
+// credentialCodes lists the problems with credentials. They would affect additional relays too,
+// because all have the same credentials.
+var credentialCodes = []problem.Code{
+	problem.CredentialsMissing, problem.CredentialsInvalid, problem.AuthenticationFailed, problem.TLSTooWeak,
+}
 
-// publishAvailability is that of the broker, unless no relay can use the schema registry. A new
-// relay has no cache, and would not start. A failing partition or topic counts too, because its
-// events age the backlog at any size of the fleet, unless the other events keep a relay busy for
-// half of the time.
+// publishAvailability returns whether added relays could publish. That is normally the broker's
+// availability. They also could not if the schema registry is down, because a new relay has no
+// cached schemas. A failing partition or topic counts too, since its events age at any fleet size,
+// unless other events keep a relay busy for half of the time.
 func publishAvailability(o backlog.Observation, fleetTopic string) scaling.Availability {
 	broker, registry := availability(brokerHealth(o)), registryHealth(o)
 	isRegistryDown := registry.affected > 0 && registry.affected == registry.answered && registry.code != problem.SubjectUnavailable
@@ -159,7 +172,8 @@ func publishAvailability(o backlog.Observation, fleetTopic string) scaling.Avail
 	return broker
 }
 
-// availability is Available while one relay gets through, because an additional relay could too.
+// availability summarizes a dependency's health for scaling. The result is Available while one
+// relay gets through, because an additional relay could too.
 func availability(h fleetHealth) scaling.Availability {
 	switch {
 	case h.answered == 0:

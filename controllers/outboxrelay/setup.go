@@ -35,7 +35,7 @@ import (
 // Options configure the controller.
 type Options struct {
 	reconciling.Options
-	// Namespace is the operator's own.
+	// Namespace is the namespace in which the operator runs.
 	Namespace string
 	Limits    Limits
 	// Upgrades is how many fleets roll out a new operator version at once.
@@ -111,7 +111,8 @@ func (r *reconciler) watch(m manager.Manager, o Options) error {
 	return nil
 }
 
-// pollAfterReplay spares the user, who waits for the result, most of a poll interval.
+// pollAfterReplay schedules an extra poll of the fleet when a replay completes, so that the user
+// sees the effect without waiting for a whole poll interval.
 func (r *reconciler) pollAfterReplay(ctx context.Context, e event.UpdateEvent, _ workqueue.TypedRateLimitingInterface[reconcile.Request]) {
 	isComplete := func(object client.Object) bool {
 		return meta.IsStatusConditionTrue(object.(*v1alpha1.OutboxReplay).Status.Conditions, v1alpha1.ConditionComplete)
@@ -143,14 +144,16 @@ func deploymentChanged() predicate.Predicate {
 		if !isDeployment || !isDeploymentToo {
 			return true
 		}
-		return before.Generation != after.Generation ||
-			before.DeletionTimestamp.IsZero() != after.DeletionTimestamp.IsZero() ||
-			before.Status.ObservedGeneration != after.Status.ObservedGeneration ||
-			before.Status.Replicas != after.Status.Replicas ||
+		replicasChanged := before.Status.Replicas != after.Status.Replicas ||
 			before.Status.ReadyReplicas != after.Status.ReadyReplicas ||
-			before.Status.UpdatedReplicas != after.Status.UpdatedReplicas ||
+			before.Status.UpdatedReplicas != after.Status.UpdatedReplicas
+		rolloutChanged := before.Status.ObservedGeneration != after.Status.ObservedGeneration ||
 			isStuck(before) != isStuck(after) ||
-			arePodsRefused(before) != arePodsRefused(after) ||
+			arePodsRefused(before) != arePodsRefused(after)
+		if before.Generation != after.Generation || replicasChanged || rolloutChanged {
+			return true
+		}
+		return before.DeletionTimestamp.IsZero() != after.DeletionTimestamp.IsZero() ||
 			!equality.Semantic.DeepEqual(before.Labels, after.Labels) ||
 			!equality.Semantic.DeepEqual(before.OwnerReferences, after.OwnerReferences)
 	}}

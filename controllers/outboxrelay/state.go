@@ -29,9 +29,10 @@ type relayState struct {
 	history scaling.History
 	// recent are the last changes of the size, as status has them.
 	recent []v1alpha1.ScaleChange
-	// backlog is the last known one, written or not; nil is none since the start.
+	// backlog is the last known backlog, even if it was not written to the status. It is nil until the
+	// first sample.
 	backlog *v1alpha1.BacklogStatus
-	// eventsInDoubt is the last known total, likewise.
+	// eventsInDoubt is the last known count of events that may have been published twice.
 	eventsInDoubt *int64
 	// insertedAtLastPublish is the table's count of inserts when the relays last reported published
 	// events.
@@ -47,7 +48,7 @@ type relayState struct {
 	upgradeQueued bool
 	// adoptedRelaysSeen is when relays of an earlier resource of this name last ran.
 	adoptedRelaysSeen time.Time
-	// commonMetadata is that of the last reconcile.
+	// commonMetadata is spec.commonMetadata as of the last reconcile.
 	commonMetadata v1alpha1.CommonMetadata
 	// podMonitor is nil until the PodMonitor has been applied or found absent.
 	podMonitor   *podMonitorState
@@ -59,8 +60,8 @@ type relayState struct {
 	writtenAt     time.Time
 }
 
-// restore takes the larger size if a crash between two writes has left status and Deployment
-// different.
+// restore rebuilds the state from the status after a restart. It takes the larger size if a crash
+// between two writes has left status and Deployment different.
 func (s *relayState) restore(relay *v1alpha1.OutboxRelay, deployment *appsv1.Deployment) {
 	s.restored = true
 	s.specGeneration = relay.Status.ObservedGeneration
@@ -73,8 +74,8 @@ func (s *relayState) restore(relay *v1alpha1.OutboxRelay, deployment *appsv1.Dep
 	}
 }
 
-// follow starts anew with a Deployment whose history is unknown, because the operator has restarted
-// or someone has replaced the Deployment. Its last change may have been one of the template.
+// follow resets templateGeneration when it sees a Deployment for the first time, after a restart of
+// the operator or a replacement. It has to assume that the last change affected the pod template.
 func (s *relayState) follow(deployment *appsv1.Deployment) {
 	if deployment != nil && deployment.UID != s.deploymentUID {
 		s.deploymentUID, s.templateGeneration = deployment.UID, deployment.Generation
@@ -102,7 +103,8 @@ func (s *relayState) restoreScaling(last *v1alpha1.ScalingStatus) {
 	s.history, s.recent = scaling.Restore(kept), last.Recent
 }
 
-// newestStatus prefers the last written status while the cache is behind.
+// newestStatus returns a copy of the resource's status. It prefers the last written status while
+// the cache is behind.
 func (s *relayState) newestStatus(relay *v1alpha1.OutboxRelay) v1alpha1.OutboxRelayStatus {
 	if s.status == nil {
 		return *relay.Status.DeepCopy()

@@ -20,11 +20,12 @@ import (
 func (r *reconciler) writeStatus(ctx context.Context, s *relayScope) error {
 	before := s.state.newestStatus(s.relay)
 	after := s.status(before)
-	r.metrics.set(client.ObjectKeyFromObject(s.relay), fleetSnapshot{after, s.upgrade.Waiting, s.observation.WrongTopics(s.relay.Spec.EffectiveTopic())})
+	wrongTopics := s.observation.WrongTopics(s.relay.Spec.EffectiveTopic())
+	r.metrics.set(client.ObjectKeyFromObject(s.relay), fleetSnapshot{after, s.upgrade.Waiting, wrongTopics})
 	if !shouldWriteStatus(before, after, s.now.Sub(s.state.writtenAt)) {
 		return nil
 	}
-	after.History = extendedHistory(after, s.now) // Only now, so that it never causes a write.
+	after.History = extendedHistory(after, s.now) // Added after the check, so that a new point never causes a write.
 	base := s.relay.DeepCopy()
 	base.Status = before
 	changed := base.DeepCopy()
@@ -83,7 +84,8 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 	return status
 }
 
-// spares leaves out one ready relay, because a report can be older than the spare's takeover.
+// spares returns the number of relays without shards. At least one ready relay counts as working,
+// because a spare may have taken over since its last report.
 func (s *relayScope) spares() int32 {
 	if s.deployment == nil {
 		return 0
@@ -106,7 +108,8 @@ func (s *relayScope) setRelays(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// set takes messages without changing numbers, because each new message causes a status write.
+// set sets a condition. The message should not contain numbers that keep changing, because each new
+// message causes a status write.
 func (s *relayScope) set(status *v1alpha1.OutboxRelayStatus, condition string, value metav1.ConditionStatus, reason, message string) {
 	meta.SetStatusCondition(&status.Conditions, metav1.Condition{
 		Type: condition, Status: value, Reason: reason, Message: message,
@@ -124,13 +127,15 @@ func valueOf[T any](p *T) (value T) {
 	return value
 }
 
-// setSummary runs after the conditions are set.
+// setSummary fills in status.summary. It runs after the conditions are set.
 func (s *relayScope) setSummary(status *v1alpha1.OutboxRelayStatus) {
 	spec := &s.relay.Spec
 	headline := conditions.Headline(spec, status, conditions.Problems(spec, status))
 	status.Summary = &v1alpha1.Summary{State: string(headline.State), Reason: headline.Reason, Ordering: spec.EffectiveOrderingMode()}
 	if b := status.Backlog; conditions.IsSampled(status) {
-		status.Summary.LagSeconds, status.Summary.Blocked, status.Summary.OldestUnsentSeconds = b.OldestEligibleAgeSeconds, b.Blocked, b.OldestUnsentAgeSeconds
+		status.Summary.LagSeconds = b.OldestEligibleAgeSeconds
+		status.Summary.Blocked = b.Blocked
+		status.Summary.OldestUnsentSeconds = b.OldestUnsentAgeSeconds
 	}
 	if catchingUp(status) != nil {
 		status.Summary.DrainSeconds = valueOf(status.Scaling).EstimatedDrainSeconds

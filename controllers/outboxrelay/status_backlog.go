@@ -21,7 +21,8 @@ import (
 // limitFailed is in a report's limits if the table cannot record FAILED.
 const limitFailed = "failed"
 
-// setBacklogWithinTarget recovers only at half of the target, so that the condition does not flap.
+// setBacklogWithinTarget compares the backlog age with its target. The condition recovers only at
+// half of the target, so that it does not flap.
 func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionBacklogWithinTarget, value, reason, message)
@@ -52,19 +53,20 @@ func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) 
 	}
 }
 
-// drainsAsPlanned is true only if the backlog clears within catchUpSeconds, and follows the scaling
-// decision. That has another reason in mode Manual, and at the end of a drain, when the age is
-// within the target but not yet at half of it.
+// drainsAsPlanned reports whether the backlog clears within catchUpSeconds and the scaling decision
+// agrees. The decision need not say CatchingUp in mode Manual, or at the end of a drain, when the
+// age is within the target but not yet at half of it.
 func (s *relayScope) drainsAsPlanned(status *v1alpha1.OutboxRelayStatus, isWithinTarget bool) bool {
 	decision := valueOf(status.Scaling)
 	if left := decision.EstimatedDrainSeconds; left == nil || *left > int64(s.policy.CatchUp.Seconds()) {
 		return false
 	}
-	return decision.Reason == string(scaling.CatchingUp) || decision.Reason == string(scaling.Manual) || isWithinTarget && catchingUp(status) != nil
+	isEndOfDrain := isWithinTarget && catchingUp(status) != nil
+	return decision.Reason == string(scaling.CatchingUp) || decision.Reason == string(scaling.Manual) || isEndOfDrain
 }
 
-// catchingUpMessage is the only message with a measurement, which shouldWriteStatus treats like the
-// others.
+// catchingUpMessage says how long the backlog still takes to drain. The time keeps changing, so
+// shouldWriteStatus treats this message as a measurement, which causes no immediate write.
 func catchingUpMessage(secondsLeft int64) string {
 	const conclusion = "the backlog drains as planned"
 	if secondsLeft < 120 {
@@ -76,13 +78,15 @@ func catchingUpMessage(secondsLeft int64) string {
 // catchingUp returns the condition BacklogWithinTarget if it has the reason CatchingUp, or else
 // nil.
 func catchingUp(status *v1alpha1.OutboxRelayStatus) *metav1.Condition {
-	if c := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBacklogWithinTarget); c != nil && c.Reason == conditions.ReasonCatchingUp {
+	c := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBacklogWithinTarget)
+	if c != nil && c.Reason == conditions.ReasonCatchingUp {
 		return c
 	}
 	return nil
 }
 
-// setBacklogOverLimit recovers only at 90% of a limit, so that the condition does not flap.
+// setBacklogOverLimit compares the backlog with the limits in spec.backlog. The condition recovers
+// only at 90% of a limit, so that it does not flap.
 func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	limits := s.relay.Spec.Backlog
 	if limits == (v1alpha1.BacklogLimits{}) {
@@ -101,20 +105,23 @@ func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 		}
 		return n > limit
 	}
+	limitsOnlyBytes := limits.LimitBytes > 0 && limits.LimitRows == 0
+	hasCountingStopped := sample.Backlog.Cap > 0 && counted >= sample.Backlog.Cap
 	switch {
-	case !known || limits.LimitBytes > 0 && b.TableBytes == nil && limits.LimitRows == 0:
+	case !known, limitsOnlyBytes && b.TableBytes == nil:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has sampled the backlog recently")
 	case limits.LimitRows > 0 && over(counted, limits.LimitRows):
 		set(metav1.ConditionTrue, conditions.ReasonTooManyRows, fmt.Sprintf(
 			"the number of waiting rows has exceeded spec.backlog.limitRows (%d); this clears at 90%% of the limit", limits.LimitRows))
 	case limits.LimitRows > 0 && over(sample.Backlog.EstimatedRows, limits.LimitRows):
 		set(metav1.ConditionTrue, conditions.ReasonTooManyRows, fmt.Sprintf(
-			"the estimated number of waiting rows has exceeded spec.backlog.limitRows (%d); this clears at 90%% of the limit", limits.LimitRows))
+			"the estimated number of waiting rows has exceeded spec.backlog.limitRows (%d); this clears at 90%% of the limit",
+			limits.LimitRows))
 	case limits.LimitBytes > 0 && b.TableBytes != nil && over(*b.TableBytes, limits.LimitBytes):
 		set(metav1.ConditionTrue, conditions.ReasonTableTooLarge, fmt.Sprintf(
 			"the table's size has exceeded spec.backlog.limitBytes (%d); this clears at 90%% of the limit. "+
 				"Once a backlog has drained, VACUUM (TRUNCATE) and REINDEX TABLE CONCURRENTLY give its space back", limits.LimitBytes))
-	case limits.LimitRows > 0 && sample.Backlog.Cap > 0 && counted >= sample.Backlog.Cap && sample.Backlog.EstimatedRows == 0:
+	case limits.LimitRows > 0 && hasCountingStopped && sample.Backlog.EstimatedRows == 0:
 		set(metav1.ConditionUnknown, conditions.ReasonCountingStops, fmt.Sprintf(
 			"the relays stop counting at %d waiting rows, so spec.backlog.limitRows (%d) cannot be checked: lower it, or use limitBytes",
 			sample.Backlog.Cap, limits.LimitRows))
@@ -138,13 +145,15 @@ func (s *relayScope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
 			"some events are FAILED: replay or discard them")
 	case slices.Contains(status.Limits, limitFailed):
-		set(metav1.ConditionFalse, conditions.ReasonNotRecorded, "the table has no FAILED status, so rejected events are retried indefinitely")
+		set(metav1.ConditionFalse, conditions.ReasonNotRecorded,
+			"the table has no FAILED status, so rejected events are retried indefinitely")
 	default:
 		set(metav1.ConditionFalse, conditions.ReasonNoFailedEvents, "no row is FAILED")
 	}
 }
 
-// setBacklog falls back to the last known sample, which may be newer than the last write.
+// setBacklog fills in status.backlog from the newest sample. Without a recent one, it falls back to
+// the last known sample, which may be newer than the last write.
 func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 	sample, known := s.observation.Newest()
 	if !known {
@@ -186,7 +195,8 @@ func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// setEventsInDoubt keeps the last known total while no relay reports one.
+// setEventsInDoubt sets the count of events that may have been published twice. It keeps the last
+// known total while no relay reports one.
 func (s *relayScope) setEventsInDoubt(status *v1alpha1.OutboxRelayStatus) {
 	s.state.eventsInDoubt = cmp.Or(s.observation.EventsInDoubt(), s.state.eventsInDoubt, status.EventsInDoubt)
 	if s.relay.Spec.Delivery != v1alpha1.DeliveryExactlyOnce {
@@ -225,8 +235,8 @@ func (s *relayScope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// staleBacklogNote ends a message about an unknown backlog. Its time is stable until the next
-// sample.
+// staleBacklogNote returns the suffix for messages about an unknown backlog. It quotes the time of
+// the last sample, so the text does not change until the next one.
 func staleBacklogNote(b *v1alpha1.BacklogStatus) string {
 	if b == nil || b.SampledAt == nil {
 		return "; scaling is paused"
@@ -248,7 +258,8 @@ func describePollFailure(o backlog.Observation) string {
 			"check whether a proxy or service mesh intercepts them",
 			resources.ReportPort)
 	case o.Ready == 0:
-		return fmt.Sprintf("no relay is ready, and none answers the operator on port %d: check the pods' events and logs", resources.ReportPort)
+		return fmt.Sprintf("no relay is ready, and none answers the operator on port %d: check the pods' events and logs",
+			resources.ReportPort)
 	default:
 		return fmt.Sprintf("relays are ready, but the operator's requests to port %d get no answer: "+
 			"check that your network policies and service mesh allow them", resources.ReportPort)

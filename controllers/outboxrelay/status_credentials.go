@@ -11,8 +11,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// warnOfRefusedCredentials runs after the conditions of the dependencies are set. An outage keeps
-// its reason, and so does a wrong topic, because events wait for those.
+// warnOfRefusedCredentials puts a warning on a dependency's condition if relays work only with
+// their previous credentials. It runs after those conditions are set, and does not overwrite an
+// outage or a wrong topic, which are more urgent.
 func (s *relayScope) warnOfRefusedCredentials(status *v1alpha1.OutboxRelayStatus) {
 	for _, d := range []struct {
 		credentials       report.Credentials
@@ -32,9 +33,13 @@ func (s *relayScope) warnOfRefusedCredentials(status *v1alpha1.OutboxRelayStatus
 			return report.Health{Code: problem.Unchecked}
 		})
 		c := meta.FindStatusCondition(status.Conditions, d.condition)
+		if c == nil || refused.affected == 0 {
+			continue
+		}
 		// SpansExported stays Unknown until an event has a sampled trace context.
-		isHealthy := c != nil && (c.Status == metav1.ConditionTrue || c.Status == metav1.ConditionUnknown && d.dependency == problem.Collector)
-		if refused.affected == 0 || !isHealthy || c.Reason == conditions.ReasonTopicUnavailable {
+		awaitsFirstSpan := c.Status == metav1.ConditionUnknown && d.dependency == problem.Collector
+		isHealthy := c.Status == metav1.ConditionTrue || awaitsFirstSpan
+		if !isHealthy || c.Reason == conditions.ReasonTopicUnavailable {
 			continue
 		}
 		cause := "the collector's credentials are missing, malformed or refused: correct the objects that spec.tracing.collector names"

@@ -26,12 +26,12 @@ type fleetHealth struct {
 	affected, answered int
 	// lasted is the longest time for which a relay has had the problem.
 	lasted time.Duration
-	// explanation replaces the row's message, if the reports tell more than details can hold.
+	// explanation replaces the problem's standard message, if it is set.
 	explanation string
 }
 
-// message omits the number of affected relays: a large fleet is sampled, so it changes with each
-// poll.
+// message describes the problem for a condition. It omits the number of affected relays: a large
+// fleet is sampled, so it changes with each poll.
 func (h fleetHealth) message(spec *v1alpha1.OutboxRelaySpec, row problem.Row) string {
 	text := h.explanation
 	if text == "" {
@@ -110,7 +110,8 @@ func (s *relayScope) setDatabaseReachable(status *v1alpha1.OutboxRelayStatus) {
 	s.setHealth(status, v1alpha1.ConditionDatabaseReachable, databaseHealth(s.observation), problem.Database, reason, message)
 }
 
-// newConnectionsMessage names a shutdown unless the server has given another reason.
+// newConnectionsMessage describes a database that accepts no new connections. It suggests a smart
+// shutdown as the cause, unless the server has given another one.
 func newConnectionsMessage(spec *v1alpha1.OutboxRelaySpec, refused fleetHealth) string {
 	text := "the relays work on their open sessions, but have failed to open another"
 	if refused.code == problem.Unreachable {
@@ -120,8 +121,8 @@ func newConnectionsMessage(spec *v1alpha1.OutboxRelaySpec, refused fleetHealth) 
 }
 
 func (s *relayScope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {
-	s.setHealth(status, v1alpha1.ConditionSchemaValid, schemaHealth(s.observation), problem.Schema,
-		conditions.ReasonValid, "table "+remedies.TableName(&s.relay.Spec)+" can serve as an outbox"+remedies.WarningsNote(s.observation.Findings()))
+	message := "table " + remedies.TableName(&s.relay.Spec) + " can serve as an outbox" + remedies.WarningsNote(s.observation.Findings())
+	s.setHealth(status, v1alpha1.ConditionSchemaValid, schemaHealth(s.observation), problem.Schema, conditions.ReasonValid, message)
 }
 
 func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
@@ -129,7 +130,8 @@ func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionBrokerReachable, value, conditions.ReasonTopicUnavailable, message)
 	}
 	health, flows := brokerHealth(s.observation), s.trackFlow(status)
-	wrong, unavailable := s.observation.WrongTopics(s.relay.Spec.EffectiveTopic()), s.observation.UnavailableTopics(s.relay.Spec.EffectiveTopic())
+	topic := s.relay.Spec.EffectiveTopic()
+	wrong, unavailable := s.observation.WrongTopics(topic), s.observation.UnavailableTopics(topic)
 	switch {
 	case health.code != problem.OK || len(wrong)+len(unavailable) == 0:
 		s.setHealth(status, v1alpha1.ConditionBrokerReachable, health, problem.Broker,
@@ -155,7 +157,8 @@ func (s *relayScope) trackFlow(status *v1alpha1.OutboxRelayStatus) (flows bool) 
 	if inserted == nil {
 		return isPublishing || hasFlowed
 	}
-	if isPublishing || hasFlowed && s.state.insertedAtLastPublish == nil {
+	flowedBeforeRestart := hasFlowed && s.state.insertedAtLastPublish == nil
+	if isPublishing || flowedBeforeRestart {
 		s.state.insertedAtLastPublish = inserted
 	}
 	return ptr.Equal(inserted, s.state.insertedAtLastPublish)
@@ -193,7 +196,8 @@ type dependencyProblem struct {
 	row    problem.Row
 }
 
-// dependencyProblems are in the order in which they must be fixed.
+// dependencyProblems returns the problems that relays report, in the order in which they must be
+// fixed.
 func (s *relayScope) dependencyProblems() []dependencyProblem {
 	var list []dependencyProblem
 	for _, dependency := range []struct {
@@ -213,7 +217,8 @@ func (s *relayScope) dependencyProblems() []dependencyProblem {
 	return list
 }
 
-// setNotificationsHeard concerns latency only: without notifications, relays poll the table.
+// setNotificationsHeard reports whether relays receive PostgreSQL notifications. The condition
+// concerns latency only: without notifications, relays poll the table.
 func (s *relayScope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {
 	if s.relay.Spec.WakeUp.Mode != v1alpha1.WakeUpNotify {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionNotificationsHeard)
@@ -236,11 +241,13 @@ func (s *relayScope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {
 	if answers[problem.OK] > 0 {
 		set(metav1.ConditionTrue, conditions.ReasonHeard, "relays receive notifications on "+channel)
 	} else {
-		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported yet whether it receives notifications on "+channel)
+		set(metav1.ConditionUnknown, conditions.ReasonNotReported,
+			"no relay has reported yet whether it receives notifications on "+channel)
 	}
 }
 
-// setSpansExported concerns traces only: a collector delays no event.
+// setSpansExported reports whether the collector accepts spans. A failure affects only traces, and
+// delays no event.
 func (s *relayScope) setSpansExported(status *v1alpha1.OutboxRelayStatus) {
 	if valueOf(s.relay.Spec.Tracing).Collector == nil {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionSpansExported)
@@ -259,6 +266,7 @@ func (s *relayScope) setSpansExported(status *v1alpha1.OutboxRelayStatus) {
 	if firstWith(problem.OK) >= 0 {
 		s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionTrue, conditions.ReasonExported, "the collector accepts spans")
 	} else {
-		s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has exported a span yet")
+		s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionUnknown, conditions.ReasonNotReported,
+			"no relay has exported a span yet")
 	}
 }

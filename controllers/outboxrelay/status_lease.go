@@ -12,8 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/lease"
 )
 
-// setLease keeps the last measured times while relays are idle, and restores them from the status
-// after a restart.
+// setLease fills in status.lease from the relays' latencies. It keeps the last measured times while
+// relays are idle, and restores them from the status after a restart.
 func (s *relayScope) setLease(status *v1alpha1.OutboxRelayStatus) {
 	if s.state.lease.IsEmpty() {
 		s.state.lease = lease.Restore(s.now, storedTimes(status.Lease))
@@ -46,11 +46,12 @@ func (s *relayScope) setLeaseSafe(status *v1alpha1.OutboxRelayStatus) {
 			"a slow batch takes longer than the lease of %d s and may be published twice: set spec.leaseDurationSeconds "+
 				"to at least status.lease.shortestSafeSeconds, or fix the slow step that status.lease shows", chosen))
 	default:
-		set(metav1.ConditionTrue, conditions.ReasonLeaseLongEnough, fmt.Sprintf("the lease of %d s covers the measured latencies and process stalls", chosen))
+		set(metav1.ConditionTrue, conditions.ReasonLeaseLongEnough,
+			fmt.Sprintf("the lease of %d s covers the measured latencies and process stalls", chosen))
 	}
 }
 
-// slowestTimes covers all relays, because they share one lease duration.
+// slowestTimes returns the highest latencies of any relay, because all share one lease duration.
 func slowestTimes(o backlog.Observation) lease.Times {
 	var slowest lease.Times
 	for _, a := range o.Responses {
@@ -69,7 +70,7 @@ func storedTimes(l *v1alpha1.LeaseStatus) lease.Times {
 	}
 }
 
-// inMilliseconds returns nil for an unknown time.
+// inMilliseconds converts a duration for the status. Zero means unknown, and becomes nil.
 func inMilliseconds(d time.Duration) *int64 {
 	if d == 0 {
 		return nil

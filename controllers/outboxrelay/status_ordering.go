@@ -18,8 +18,8 @@ import (
 // added.
 const repartitionWindow = time.Hour
 
-// setTopic keeps the last known partition count. It ignores relays with other settings, whose topic
-// may differ.
+// setTopic records the topic's last known partition count, and when it grew. It ignores relays with
+// other settings, whose topic may differ.
 func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 	name := s.relay.Spec.EffectiveTopic()
 	if status.Topic != nil && status.Topic.Name != name {
@@ -40,8 +40,8 @@ func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 	status.Topic.Partitions = &now
 }
 
-// setKeyOrderKept says when the numbers that order events do not rise, or keys may have
-// moved to other partitions.
+// setKeyOrderKept reports whether consumers get each key's events in order. They may not if the
+// ordering column does not always increase, or if added partitions have moved keys.
 func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 	if s.relay.Spec.EffectiveOrderingMode() != v1alpha1.OrderingKey {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionKeyOrderKept)
@@ -51,15 +51,17 @@ func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionKeyOrderKept, value, reason, message)
 	}
 	t, schema := status.Topic, schemaHealth(s.observation)
+	isSequenceMistyped := schema.code == problem.ColumnsMistyped && remedies.IsAboutSequence(&s.relay.Spec, schema.details)
 	switch {
-	case schema.code == problem.SequenceBehind || schema.code == problem.ColumnsMistyped && remedies.IsAboutSequence(&s.relay.Spec, schema.details):
+	case schema.code == problem.SequenceBehind || isSequenceMistyped:
 		set(metav1.ConditionFalse, conditions.ReasonSequenceNotRising, "the ordering column of table "+remedies.TableName(&s.relay.Spec)+
 			" is not guaranteed to increase, so the relays do not publish: see the condition SchemaValid")
 	case s.relay.Spec.EffectiveTopic() == "":
 		set(metav1.ConditionUnknown, conditions.ReasonTopicsOfRows, "each row chooses its own topic, "+
 			"and relays do not check those topics for added partitions")
 	case t == nil:
-		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported yet how many partitions "+remedies.TopicName(&s.relay.Spec)+" has")
+		set(metav1.ConditionUnknown, conditions.ReasonNotReported,
+			"no relay has reported yet how many partitions "+remedies.TopicName(&s.relay.Spec)+" has")
 	case t.PartitionsAddedAt != nil && s.now.Before(t.PartitionsAddedAt.Add(repartitionWindow)):
 		s.recheckAfter = t.PartitionsAddedAt.Add(repartitionWindow).Sub(s.now)
 		set(metav1.ConditionFalse, conditions.ReasonPartitionsAdded, fmt.Sprintf(

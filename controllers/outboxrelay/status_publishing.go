@@ -37,8 +37,9 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// waitsForTopics reports whether partitions or topics that are out explain the verdict. Only a
-// relay that sends to them knows of them, and after a restart it needs half a minute for a verdict.
+// waitsForTopics reports whether publishing has stopped because of unavailable topics or
+// partitions. The verdict may lack that cause: only a relay that sends to them knows it, and that
+// relay has no verdict for half a minute after a restart.
 func waitsForTopics(verdict report.Publishing, unavailable []report.RefusingTopic) bool {
 	if verdict.Code != problem.RowsNotServed {
 		return false
@@ -47,11 +48,12 @@ func waitsForTopics(verdict report.Publishing, unavailable []report.RefusingTopi
 	return verdict.Cause == problem.TopicUnavailable || isKnownToAnotherRelay
 }
 
-// verdictOrder puts a relay that cannot use the table behind one that sees the others publish.
+// verdictOrder ranks the relays' verdicts on publishing, and the first one wins. TableUnusable
+// comes after OK, because the fleet can publish although one relay cannot use the table.
 var verdictOrder = []problem.Code{problem.RowsHidden, problem.ShardWithoutOwner, problem.RowsNotServed, problem.OK, problem.TableUnusable}
 
-// fleetVerdict picks the most telling verdict, whatever the order of the relays. Each one is about
-// the whole table.
+// fleetVerdict returns the most informative of the relays' verdicts on whether the fleet publishes.
+// Each verdict covers the whole table. The result does not depend on the order of the relays.
 func fleetVerdict(o backlog.Observation) report.Publishing {
 	var verdicts []report.Publishing
 	for _, a := range o.Responses {

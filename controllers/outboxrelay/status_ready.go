@@ -16,7 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// setReady runs last, because it summarizes the other conditions.
+// setReady sets the condition Ready. It runs last, because it summarizes the other conditions.
 func (s *relayScope) setReady(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionReady, value, reason, message)
@@ -67,7 +67,8 @@ func (s *relayScope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
 	case s.deployment == nil:
 		set(metav1.ConditionUnknown, conditions.ReasonWaitingForRelays, "the Deployment does not exist yet")
 	default:
-		set(metav1.ConditionFalse, conditions.ReasonRelaysNotReady, fmt.Sprintf("no relay is ready: look at the pods of Deployment %q", s.deployment.Name))
+		set(metav1.ConditionFalse, conditions.ReasonRelaysNotReady,
+			fmt.Sprintf("no relay is ready: look at the pods of Deployment %q", s.deployment.Name))
 	}
 }
 
@@ -83,17 +84,18 @@ func (s *relayScope) setStalled(status *v1alpha1.OutboxRelayStatus) {
 	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionStalled)
 }
 
-// misconfiguredPatience lets a Secret, table or topic that is applied with the fleet appear, before
-// a GitOps tool sees a failure.
-const misconfiguredPatience = time.Minute
+// misconfiguredGracePeriod is how long a misconfiguration may last before the fleet is Stalled. It
+// lets a Secret, table or topic that is applied with the fleet appear, before a GitOps tool sees a
+// failure.
+const misconfiguredGracePeriod = time.Minute
 
 func needsUser(recovery problem.Recovery, lasted time.Duration) bool {
-	return recovery == problem.NeedsUser || recovery == problem.Misconfigured && lasted >= misconfiguredPatience
+	return recovery == problem.NeedsUser || (recovery == problem.Misconfigured && lasted >= misconfiguredGracePeriod)
 }
 
-// whyRelaysAreStalled returns the reason and message of the condition Stalled, or empty strings. It
-// gives a new spec its own time, because the relays of the previous one report their problem until
-// they are replaced.
+// whyRelaysAreStalled returns the reason and message of the condition Stalled, or empty strings.
+// The grace period restarts with each new spec, because the previous relays report their problem
+// until they are replaced.
 func (s *relayScope) whyRelaysAreStalled() (reason, message string) {
 	problems, specAge := s.dependencyProblems(), s.now.Sub(s.state.specChangedAt)
 	for _, p := range problems {
@@ -101,8 +103,10 @@ func (s *relayScope) whyRelaysAreStalled() (reason, message string) {
 			return p.row.Reason, p.health.message(&s.relay.Spec, p.row)
 		}
 	}
-	if len(problems) == 0 && s.problem == nil && specAge >= misconfiguredPatience && s.isRolloutStuck() {
-		return conditions.ReasonRolloutStuck, fmt.Sprintf("no new relay has become ready: look at the pods of Deployment %q", s.deployment.Name)
+	hasKnownCause := len(problems) > 0 || s.problem != nil
+	if !hasKnownCause && specAge >= misconfiguredGracePeriod && s.isRolloutStuck() {
+		return conditions.ReasonRolloutStuck,
+			fmt.Sprintf("no new relay has become ready: look at the pods of Deployment %q", s.deployment.Name)
 	}
 	return "", ""
 }
@@ -134,7 +138,8 @@ func (s *relayScope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// runningMessage also names obstacles to a future rollout, which no other condition reports.
+// runningMessage returns the message of Ready while relays run. It also names obstacles to a future
+// rollout, which no other condition reports.
 func runningMessage(deployment *appsv1.Deployment) string {
 	message := "relays are running"
 	if arePodsRefused(deployment) {

@@ -86,18 +86,19 @@ func (s *relayScope) setScalingLimited(status *v1alpha1.OutboxRelayStatus) {
 	switch limit := s.decision.LimitedBy; {
 	case s.decision.Reason == "": // The reconcile ended before the scaling decision.
 	case limit == "":
-		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, conditions.ReasonWithinLimits, "no limit applies to the recommended size")
+		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, conditions.ReasonWithinLimits,
+			"no limit applies to the recommended size")
 	default:
 		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionTrue, string(limit),
 			"a limit overrides the recommended number of relays, which is in status.scaling.recommendedReplicas")
 	}
 }
 
-// maxHistory is the CRD's limit.
+// maxHistory is the most points that the CRD allows in status.history.
 const maxHistory = 64
 
-// extendedHistory adds the status's own numbers. The last point before the hour stays, because it
-// holds at the hour's start.
+// extendedHistory returns status.history with a new point for now, trimmed to the last hour. One
+// older point stays, because it gives the values at the start of that hour.
 func extendedHistory(status v1alpha1.OutboxRelayStatus, now time.Time) []v1alpha1.HistoryPoint {
 	point := v1alpha1.HistoryPoint{Time: statusTime(now), ReadyReplicas: status.ReadyReplicas}
 	if conditions.IsSampled(&status) {
@@ -127,7 +128,7 @@ func densest(history []v1alpha1.HistoryPoint) int {
 	return best
 }
 
-// perMinute is nil for a rate of 0, which stands for none.
+// perMinute converts a rate for the status. Zero means unknown, and becomes nil.
 func perMinute(perSecond float64) *int64 {
 	if perSecond <= 0 {
 		return nil

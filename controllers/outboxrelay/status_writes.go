@@ -15,25 +15,35 @@ const (
 	floorRows    = 100
 	floorBytes   = 64 << 20
 	floorMillis  = 1000
-	// floorFromIdle is the rate a minute from which a start of traffic shows. A lower one is often
-	// zero again by chance.
+	// floorFromIdle is the events per minute above which an idle fleet counts as active again. A lower
+	// rate often falls back to zero by chance.
 	floorFromIdle = 10
 )
 
-// shouldWriteStatus writes conditions and decisions at once, large changes of measurements after
-// StepInterval, and the rest with the heartbeat.
+// shouldWriteStatus reports whether a status write is due. Conditions and decisions are written at
+// once, large changes of measurements after StepInterval, and the rest with the heartbeat.
 func shouldWriteStatus(before, after v1alpha1.OutboxRelayStatus, sinceWrite time.Duration) bool {
 	replicasChanged := reconciling.Differ(before.Replicas, after.Replicas) || reconciling.Differ(before.ReadyReplicas, after.ReadyReplicas)
+	stateChanged := reconciling.Differ(withoutMeasurements(before), withoutMeasurements(after))
+	replicasSettled := replicasChanged && allOrNoneReady(after)
 	switch {
-	case reconciling.Differ(withoutMeasurements(before), withoutMeasurements(after)), replicasChanged && allOrNoneReady(after), blockingChanged(before, after):
+	case stateChanged, replicasSettled, blockingChanged(before, after):
 		return true
 	case sinceWrite >= reconciling.Heartbeat:
 		return reconciling.Differ(before, after)
+	case sinceWrite >= reconciling.StepInterval:
+		relaysChanged := replicasChanged || before.SpareReplicas != after.SpareReplicas
+		return relaysChanged || recommendationChanged(before, after) || measurementsChanged(before, after)
 	default:
-		return sinceWrite >= reconciling.StepInterval &&
-			(replicasChanged || before.SpareReplicas != after.SpareReplicas || recommendationChanged(before, after) || startedOrStopped(before, after) ||
-				reconciling.Differ(before.EventsInDoubt, after.EventsInDoubt) || !slices.EqualFunc(measurements(before), measurements(after), similar))
+		return false
 	}
+}
+
+// measurementsChanged reports whether a measurement has changed by more than noise.
+func measurementsChanged(before, after v1alpha1.OutboxRelayStatus) bool {
+	return startedOrStopped(before, after) ||
+		reconciling.Differ(before.EventsInDoubt, after.EventsInDoubt) ||
+		!slices.EqualFunc(measurements(before), measurements(after), similar)
 }
 
 func withoutMeasurements(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
@@ -42,12 +52,12 @@ func withoutMeasurements(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelay
 	s.SpareReplicas = 0
 	if s.Summary != nil {
 		if s.Summary.LagSeconds != nil {
-			s.Summary.LagSeconds = new(int64(0)) // That the numbers are known is no measurement.
+			s.Summary.LagSeconds = new(int64(0)) // A change between known and unknown is still written at once.
 		}
 		s.Summary.Blocked, s.Summary.OldestUnsentSeconds, s.Summary.DrainSeconds = nil, nil, nil
 	}
 	if c := catchingUp(&s); c != nil {
-		c.Message = "" // It has the time left.
+		c.Message = "" // The message contains the remaining time, which is a measurement.
 	}
 	if s.Scaling != nil {
 		// Only a new size is a decision. Its explanation can change with every report.
@@ -58,32 +68,38 @@ func withoutMeasurements(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelay
 	return s
 }
 
-// allOrNoneReady covers the two states that users and scripts wait for.
+// allOrNoneReady reports whether all desired relays are ready, or none is. Users and scripts wait
+// for these two states.
 func allOrNoneReady(s v1alpha1.OutboxRelayStatus) bool {
 	ready := valueOf(s.ReadyReplicas)
-	return ready == 0 || ready == valueOf(valueOf(s.Scaling).DesiredReplicas) && ready == valueOf(s.Replicas)
+	areAllReady := ready == valueOf(valueOf(s.Scaling).DesiredReplicas) && ready == valueOf(s.Replicas)
+	return ready == 0 || areAllReady
 }
 
-// recommendationChanged covers the values that users act on, for which a factor of two is too
-// coarse.
+// recommendationChanged reports whether advice that users act on has changed. Unlike other
+// measurements, it should not have to double or halve before it is written.
 func recommendationChanged(before, after v1alpha1.OutboxRelayStatus) bool {
 	was, is := valueOf(before.Scaling), valueOf(after.Scaling)
-	return was.Reason != is.Reason ||
-		is.Reason == string(scaling.Manual) && reconciling.Differ(was.RecommendedReplicas, is.RecommendedReplicas) ||
-		valueOf(valueOf(after.Lease).ShortestSafeSeconds) > valueOf(valueOf(before.Lease).ShortestSafeSeconds)
+	advisesOtherSize := is.Reason == string(scaling.Manual) && reconciling.Differ(was.RecommendedReplicas, is.RecommendedReplicas)
+	advisesLongerLease := valueOf(valueOf(after.Lease).ShortestSafeSeconds) > valueOf(valueOf(before.Lease).ShortestSafeSeconds)
+	return was.Reason != is.Reason || advisesOtherSize || advisesLongerLease
 }
 
 func startedOrStopped(before, after v1alpha1.OutboxRelayStatus) bool {
 	was, is := valueOf(valueOf(before.Backlog).PublishedPerMinute), valueOf(valueOf(after.Backlog).PublishedPerMinute)
-	return was > 0 && is == 0 || was == 0 && is > floorFromIdle
+	hasStarted := was == 0 && is > floorFromIdle
+	hasStopped := was > 0 && is == 0
+	return hasStarted || hasStopped
 }
 
-// blockingChanged is true when events become blocked or free, and after a repair. Only a repair
-// lowers the number of FAILED events, or that of the events behind them.
+// blockingChanged reports whether events have become blocked or unblocked, or a user has repaired
+// FAILED events. A repair shows as fewer FAILED events, or fewer events blocked by them.
 func blockingChanged(before, after v1alpha1.OutboxRelayStatus) bool {
 	was, is := valueOf(before.Backlog), valueOf(after.Backlog)
-	return (valueOf(was.Blocked) == 0) != (valueOf(is.Blocked) == 0) || valueOf(is.Failed) < valueOf(was.Failed) ||
-		len(was.BlockedBy) > 0 && valueOf(is.Blocked) < valueOf(was.Blocked)
+	wasBlocked, isBlocked := valueOf(was.Blocked) != 0, valueOf(is.Blocked) != 0
+	hasFewerFailed := valueOf(is.Failed) < valueOf(was.Failed)
+	hasFewerBehindFailed := len(was.BlockedBy) > 0 && valueOf(is.Blocked) < valueOf(was.Blocked)
+	return wasBlocked != isBlocked || hasFewerFailed || hasFewerBehindFailed
 }
 
 // measurement is a number of the status, nil if unknown, with its noise floor.
@@ -99,8 +115,8 @@ func measurements(s v1alpha1.OutboxRelayStatus) (all []measurement) {
 		}
 	}
 	b, l := valueOf(s.Backlog), valueOf(s.Lease)
-	add(0, b.Failed, b.Blocked, b.ExpiredLeases, b.RejectedStalePerMinute, l.ShortestSafeSeconds, l.RecoverySeconds, valueOf(s.Scaling).PerRelayPerMinute)
-	add(0, valueOf(s.Scaling).BaselinePerMinute)
+	add(0, b.Failed, b.Blocked, b.ExpiredLeases, b.RejectedStalePerMinute, l.ShortestSafeSeconds, l.RecoverySeconds)
+	add(0, valueOf(s.Scaling).PerRelayPerMinute, valueOf(s.Scaling).BaselinePerMinute)
 	add(floorSeconds, b.OldestEligibleAgeSeconds, b.OldestUnsentAgeSeconds, valueOf(s.Summary).DrainSeconds)
 	add(floorRows, b.EstimatedRows, b.Eligible, b.InFlight, b.ArrivalsPerMinute, b.PublishedPerMinute, b.ReclaimedPerMinute)
 	add(floorBytes, b.TableBytes)

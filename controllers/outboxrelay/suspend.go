@@ -18,7 +18,8 @@ func (r *reconciler) enforceSuspend(ctx context.Context, s *relayScope) error {
 // isSuspended reports whether the last relay has been told to stop.
 func (s *relayScope) isSuspended() bool {
 	d := s.deployment
-	return d != nil && d.Status.ObservedGeneration >= d.Generation && d.Status.Replicas == 0 && s.unmanagedPod == ""
+	isScaledToZero := d != nil && d.Status.ObservedGeneration >= d.Generation && d.Status.Replicas == 0
+	return isScaledToZero && s.unmanagedPod == ""
 }
 
 func (s *relayScope) suspensionMessage() string {

@@ -32,7 +32,8 @@ func (s *relayScope) ownershipHealth() fleetHealth {
 			h.details = []string{s.owner}
 		} else if s.isInHandover() {
 			h.code = problem.RelaysOfBefore
-		} else if name := valueOf(s.observation.Ownership(h.code).OtherFleet); strings.Contains(name, "/") { // An earlier version names its pod.
+		} else if name := valueOf(s.observation.Ownership(h.code).OtherFleet); strings.Contains(name, "/") {
+			// Only namespace/name identifies a fleet. Relays of an earlier version give their pod's name.
 			h.details = []string{name}
 		}
 	case problem.DestinationProtected:
@@ -100,7 +101,8 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	case h.code == problem.TableOwnedBy || h.code == problem.DestinationProtected:
 		set(metav1.ConditionFalse, string(h.code), ownershipMessage(spec, h))
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction && isUnprotected:
-		set(metav1.ConditionUnknown, conditions.ReasonDestinationUnprotected, "the destination of "+table+" is not protected: "+s.protectionAdvice())
+		set(metav1.ConditionUnknown, conditions.ReasonDestinationUnprotected,
+			"the destination of "+table+" is not protected: "+s.protectionAdvice())
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction:
 		set(metav1.ConditionUnknown, conditions.ReasonNotProven, "relays cannot lock "+table+
 			" through a pooler in transaction mode: make sure that no other fleet uses it")
@@ -112,14 +114,17 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionTrue, conditions.ReasonRivalWaiting, report.DescribeFleet(*seen.OtherFleet)+" waits for "+table+
 			": delete or suspend that fleet, or correct its table"+s.takeoverNote())
 	case isUnprotected:
-		set(metav1.ConditionTrue, conditions.ReasonDestinationUnprotected, "no other fleet works on "+table+", but its destination is not protected: "+s.protectionAdvice())
+		set(metav1.ConditionTrue, conditions.ReasonDestinationUnprotected,
+			"no other fleet works on "+table+", but its destination is not protected: "+s.protectionAdvice())
 	default:
 		set(metav1.ConditionTrue, conditions.ReasonOwned, "no other fleet works on "+table)
 	}
 }
 
 func (s *relayScope) isProtectionInEffect() bool {
-	return s.relay.Spec.Destination.IsProtected() && !s.observation.IgnoresDestination() && !s.observation.Ownership(problem.OK).CannotRecord
+	return s.relay.Spec.Destination.IsProtected() &&
+		!s.observation.IgnoresDestination() &&
+		!s.observation.Ownership(problem.OK).CannotRecord
 }
 
 func (s *relayScope) takeoverNote() string {
@@ -137,7 +142,8 @@ func (s *relayScope) protectionAdvice() string {
 		"run relayfleet schema apply --role ROLE to create it and grant access"
 }
 
-// waitsForPreviousRelays is part of a rollout, not an outage: the previous relays still publish.
+// waitsForPreviousRelays reports whether new relays wait for the previous ones to release the
+// table. That is part of a rollout, not an outage: the previous relays still publish.
 func (s *relayScope) waitsForPreviousRelays() bool {
 	return !s.relay.Spec.Suspend && s.ownershipHealth().code == problem.RelaysOfBefore
 }

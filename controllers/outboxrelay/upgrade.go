@@ -70,8 +70,8 @@ func (r *reconciler) mayRollOut(ctx context.Context, s *relayScope, wanted *appl
 	return true, nil
 }
 
-// deploymentAnnotations prefers those that were applied last, because the cache may be behind and
-// users can edit annotations.
+// deploymentAnnotations returns the Deployment's annotations. It prefers those that were applied
+// last, because the cache may be behind and users can edit annotations.
 func (s *relayScope) deploymentAnnotations() map[string]string {
 	if s.state.annotations != nil {
 		return s.state.annotations
@@ -79,7 +79,8 @@ func (s *relayScope) deploymentAnnotations() map[string]string {
 	return s.deployment.Annotations
 }
 
-// changedByUser compares spec hashes. For a Deployment without one, it compares generations.
+// changedByUser reports whether the spec has changed since the Deployment was applied. It compares
+// spec hashes. For a Deployment without one, it compares generations.
 func (s *relayScope) changedByUser(before, now string) bool {
 	if before == "" {
 		return s.relay.Status.ObservedGeneration != s.relay.Generation
@@ -100,7 +101,11 @@ func podRelevantSpec(spec *v1alpha1.OutboxRelaySpec) v1alpha1.OutboxRelaySpec {
 
 func (s *relayScope) isHealthy() bool {
 	d := s.deployment
-	return d != nil && (valueOf(d.Spec.Replicas) == 0 || d.Status.ReadyReplicas > 0 && isRolledOut(d, s.state.templateGeneration))
+	if d == nil {
+		return false
+	}
+	runsCurrentRelays := d.Status.ReadyReplicas > 0 && isRolledOut(d, s.state.templateGeneration)
+	return valueOf(d.Spec.Replicas) == 0 || runsCurrentRelays
 }
 
 // reportUpgrade passes the fleet's state to the upgrade queue.

@@ -35,18 +35,18 @@ type reconciler struct {
 	client  client.Client
 	applier *children.Applier
 	reader  backlog.Reader
-	// polls is a semaphore with half as many places as workers, so that hanging pods do not block
-	// other replays.
+	// polls is a semaphore that lets only half of the workers poll at once, so that hanging pods do
+	// not block other replays.
 	polls          chan struct{}
 	events         events.EventRecorder
 	states         *reconciling.StateStore[replayState]
 	namespaceOwner *namespaces.Owner
-	// image is the relays' image where the relay names none.
+	// image is the default image, for an OutboxRelay without spec.image.
 	image resources.Image
 	// interval is the time between two polls of a replay's pod.
 	interval time.Duration
 	now      func() time.Time
-	// forbidCloudRoles refuses the replays of a fleet that is Stalled because of the same flag.
+	// forbidCloudRoles refuses the replays of a fleet that asks for a cloud role.
 	forbidCloudRoles bool
 }
 
@@ -55,14 +55,16 @@ type replayScope struct {
 	replay *v1alpha1.OutboxReplay
 	state  *replayState
 	now    time.Time
-	// relay is nil when there is none, or when relayProblem says why it is unusable.
+	// relay is the replay's OutboxRelay. It is nil if that is missing, or unusable because of
+	// relayProblem.
 	relay        *v1alpha1.OutboxRelay
 	relayProblem *reconciling.StalledError
 	// job is nil until it exists.
 	job *batchv1.Job
-	// pod is the Job's pod that has succeeded, or else its newest; nil: it has none.
+	// pod is the Job's successful pod, or else its newest. It is nil if the Job has none.
 	pod *corev1.Pod
-	// exit is how the replay's container has ended; nil: it has not, or the Job decides.
+	// exit is how the replay's container has ended. It is nil while the container runs, and after a
+	// failure that the Job handles itself.
 	exit *corev1.ContainerStateTerminated
 	// refusal says why the cluster creates no pod for the Job.
 	refusal string
@@ -126,7 +128,8 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 
 // isSpecFulfilled reports whether the dry run or replay of the current spec has succeeded.
 func isSpecFulfilled(replay *v1alpha1.OutboxReplay) bool {
-	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1alpha1.ConditionReady) && replay.Status.ObservedGeneration == replay.Generation
+	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1alpha1.ConditionReady) &&
+		replay.Status.ObservedGeneration == replay.Generation
 }
 
 // isDone reports whether the replay itself has completed. Later changes of the spec have no effect.
@@ -134,7 +137,8 @@ func isDone(replay *v1alpha1.OutboxReplay) bool {
 	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1alpha1.ConditionComplete)
 }
 
-// result requeues at the poll interval while the Job runs, because progress triggers no watch.
+// result decides when to reconcile again. It requeues at the poll interval while the Job runs,
+// because progress triggers no watch.
 func (s *replayScope) result(interval time.Duration) (reconcile.Result, error) {
 	if reconciling.IsRetried(s.problem) {
 		return reconcile.Result{}, s.problem
@@ -169,10 +173,11 @@ func (r *reconciler) findRelay(ctx context.Context, s *replayScope) error {
 	return nil
 }
 
-// retryOutdated gives the cache time to catch up.
+// retryOutdated is the requeue delay that lets the cache catch up with a status write.
 const retryOutdated = time.Second
 
-// reportStalled keeps the conditions of a replay that is done, or the replay would run again.
+// reportStalled reports a problem that keeps a reconcile from starting. A completed replay gets
+// only an event, because it would run again if its conditions were replaced.
 func (r *reconciler) reportStalled(ctx context.Context, replay *v1alpha1.OutboxReplay, problem *reconciling.StalledError) error {
 	if isDone(replay) {
 		r.events.Eventf(replay, nil, corev1.EventTypeWarning, problem.Reason, "Reconcile", "%s", problem.Message)

@@ -47,7 +47,8 @@ func (r *reconciler) findJob(ctx context.Context, s *replayScope) error {
 // refuseCloudRole sets the condition Stalled on the replay of a fleet that asks for a forbidden
 // cloud role. An unfinished Job is deleted, because each new pod of that Job would get a token.
 func (r *reconciler) refuseCloudRole(ctx context.Context, s *replayScope) error {
-	if !r.forbidCloudRoles || s.relay == nil || !resources.BindsCloudRole(&s.relay.Spec) || isDone(s.replay) || s.hasEnded() {
+	hasForbiddenRole := r.forbidCloudRoles && s.relay != nil && resources.BindsCloudRole(&s.relay.Spec)
+	if !hasForbiddenRole || isDone(s.replay) || s.hasEnded() {
 		return nil
 	}
 	if s.job != nil {
@@ -69,11 +70,13 @@ func (r *reconciler) updateJob(ctx context.Context, s *replayScope) error {
 	}
 	failed, suspended := s.hasEnded(), isSuspended(s.job)
 	isOfAnotherSpec := s.job.Annotations[resources.AnnotationGeneration] != strconv.FormatInt(s.replay.Generation, 10)
-	if !s.replay.Spec.Suspend && isOfAnotherSpec && (suspended || failed) {
+	hasStopped := suspended || failed
+	if hasStopped && isOfAnotherSpec && !s.replay.Spec.Suspend {
 		return r.restartJob(ctx, s)
 	}
 	deadline, suspend := resources.ReplayDeadlineSeconds(s.replay), suspended || s.replay.Spec.Suspend
-	if failed || suspended == suspend && s.job.Spec.ActiveDeadlineSeconds != nil && *s.job.Spec.ActiveDeadlineSeconds == deadline {
+	isUpToDate := suspended == suspend && s.job.Spec.ActiveDeadlineSeconds != nil && *s.job.Spec.ActiveDeadlineSeconds == deadline
+	if failed || isUpToDate {
 		return nil
 	}
 	before := s.job.DeepCopy()
@@ -123,8 +126,9 @@ func (r *reconciler) createJob(ctx context.Context, s *replayScope) error {
 	if err != nil {
 		return err
 	}
+	wanted.WithAnnotations(map[string]string{resources.AnnotationTemplate: template})
 	var job batchv1.Job
-	if err := r.applier.Apply(ctx, s.replay, wanted.WithAnnotations(map[string]string{resources.AnnotationTemplate: template}), &job); err != nil {
+	if err := r.applier.Apply(ctx, s.replay, wanted, &job); err != nil {
 		return err
 	}
 	s.job = &job
@@ -141,7 +145,7 @@ func (r *reconciler) wantedJob(s *replayScope, rendered resources.Settings) (*ap
 // refreshWaitingJob recreates a Job without progress if its template has changed, for example to a
 // corrected Secret.
 func (r *reconciler) refreshWaitingJob(ctx context.Context, s *replayScope) error {
-	if s.job == nil || s.relay == nil || s.hasEnded() || isSuspended(s.job) || s.isProgressing() {
+	if s.relay == nil || !s.shouldJobRun() || s.isProgressing() {
 		return nil
 	}
 	rendered, err := resources.RenderReplay(s.relay, s.replay)
@@ -155,15 +159,24 @@ func (r *reconciler) refreshWaitingJob(ctx context.Context, s *replayScope) erro
 	return r.restartJob(ctx, s)
 }
 
+// shouldJobRun reports whether the Job exists, has not ended and is not suspended.
+func (s *replayScope) shouldJobRun() bool {
+	return s.job != nil && !s.hasEnded() && !isSuspended(s.job)
+}
+
 func (s *replayScope) isProgressing() bool {
 	if s.progress != nil {
 		return s.progress.Waiting == nil
 	}
-	return s.job.Status.Ready != nil && *s.job.Status.Ready > 0
+	return hasReadyPod(s.job)
+}
+
+func hasReadyPod(job *batchv1.Job) bool {
+	return job != nil && job.Status.Ready != nil && *job.Status.Ready > 0
 }
 
 func (r *reconciler) findRefusal(ctx context.Context, s *replayScope) (err error) {
-	if s.job != nil && !s.hasEnded() && !isSuspended(s.job) && s.job.Status.Active == 0 {
+	if s.shouldJobRun() && s.job.Status.Active == 0 {
 		s.refusal, err = r.applier.JobRefusal(ctx, s.job, s.pod)
 	}
 	return err

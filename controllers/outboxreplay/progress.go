@@ -42,8 +42,8 @@ func (t *replayState) recentProgress(job types.UID, now time.Time, limit time.Du
 // resultTimeout is how long to wait for the pod's result after its Job has completed.
 const resultTimeout = 15 * time.Second
 
-// readProgress polls inside the reconcile, which is acceptable for one pod and a timeout of two
-// seconds.
+// readProgress gets the replay's progress from its pod. It polls inside the reconcile, which is
+// acceptable for one pod and a timeout of two seconds.
 func (r *reconciler) readProgress(ctx context.Context, s *replayScope) error {
 	if s.job == nil {
 		return nil
@@ -54,7 +54,10 @@ func (r *reconciler) readProgress(ctx context.Context, s *replayScope) error {
 		}
 	}
 	s.progress = s.state.recentProgress(s.job.UID, s.now, 3*r.interval)
-	if ended := s.job.Status.CompletionTime; isComplete(s.job) && ended != nil && (s.progress == nil || !s.progress.Done) && s.now.Sub(ended.Time) < resultTimeout {
+	ended := s.job.Status.CompletionTime
+	hasJustCompleted := isComplete(s.job) && ended != nil && s.now.Sub(ended.Time) < resultTimeout
+	hasResult := s.progress != nil && s.progress.Done
+	if hasJustCompleted && !hasResult {
 		if !s.replay.Spec.Execute {
 			return reconciling.Waiting(conditions.ReasonCounting, "the dry run has ended, and the operator is waiting for its result")
 		}
@@ -79,7 +82,9 @@ func (r *reconciler) pollPod(ctx context.Context, s *replayScope, pod *corev1.Po
 		return report.Replay{}, false
 	}
 	progress, err := r.reader.Read(ctx, net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resources.ReportPort)))
-	if err != nil || progress.Replay == nil || progress.Namespace != s.replay.Namespace || progress.Resource != string(s.replay.UID) || progress.Pod != string(pod.UID) {
+	isFromPolledPod := progress.Namespace == s.replay.Namespace &&
+		progress.Resource == string(s.replay.UID) && progress.Pod == string(pod.UID)
+	if err != nil || progress.Replay == nil || !isFromPolledPod {
 		return report.Replay{}, false
 	}
 	return *progress.Replay, true

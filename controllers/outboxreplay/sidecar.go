@@ -40,7 +40,8 @@ func (r *reconciler) findExit(ctx context.Context, s *replayScope) error {
 func (s *replayScope) hasEnded() bool { return s.job != nil && (s.exit != nil || isEnded(s.job)) }
 
 func (s *replayScope) hasSucceeded() bool {
-	return s.job != nil && (s.exit != nil && s.exit.ExitCode == 0 || isComplete(s.job))
+	exitedCleanly := s.exit != nil && s.exit.ExitCode == 0
+	return s.job != nil && (exitedCleanly || isComplete(s.job))
 }
 
 // removeHeldJobs deletes Jobs in which only sidecars still run. The current Job stays until
@@ -70,7 +71,7 @@ func (r *reconciler) removeHeldJob(ctx context.Context, replay *v1alpha1.OutboxR
 	return r.applier.DeleteJob(ctx, &job)
 }
 
-// exitOf is nil until the replay's container has ended.
+// exitOf returns how the replay's container has ended, or nil if it has not.
 func exitOf(pod corev1.Pod) *corev1.ContainerStateTerminated {
 	return children.ExitOf(&pod, resources.ReplayContainer)
 }
@@ -80,11 +81,13 @@ func hasSucceeded(pod corev1.Pod) bool {
 	return exit != nil && exit.ExitCode == 0
 }
 
-// isHeldBySidecar says whether the replay's container has ended and the pod will not.
+// isHeldBySidecar reports whether the replay's container has ended, but a sidecar keeps the pod
+// running.
 func isHeldBySidecar(pod corev1.Pod) bool {
 	evicted := slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue
 	})
-	return exitOf(pod) != nil && pod.DeletionTimestamp == nil && !evicted &&
+	isTerminating := pod.DeletionTimestamp != nil || evicted
+	return exitOf(pod) != nil && !isTerminating &&
 		slices.ContainsFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.State.Terminated == nil })
 }

@@ -57,15 +57,18 @@ func (s *replayScope) summary() summary {
 		return summary{phaseProgressing, conditions.ReasonSuspending, "spec.suspend is true: " +
 			"the replay is finishing its batch, and will then stop"}
 	case s.replay.Spec.Suspend:
-		return summary{phaseSuspended, conditions.ReasonSuspended, "spec.suspend is true: set it to false to continue with the remaining rows"}
+		return summary{phaseSuspended, conditions.ReasonSuspended, "spec.suspend is true: " +
+			"set it to false to continue with the remaining rows"}
 	case s.job != nil && isSuspended(s.job):
-		return summary{phaseProgressing, conditions.ReasonStarting, fmt.Sprintf("another controller or user has suspended Job %q: the replay continues when the Job is resumed", s.job.Name)}
+		return summary{phaseProgressing, conditions.ReasonStarting, fmt.Sprintf(
+			"another controller or user has suspended Job %q: the replay continues when the Job is resumed", s.job.Name)}
 	case s.refusal != "":
 		return summary{phaseProgressing, conditions.ReasonPodsRefused, s.refusal}
 	case s.progress != nil && s.progress.Waiting != nil:
 		return s.waitingSummary(*s.progress.Waiting)
-	case s.progress == nil && (s.job == nil || s.job.Status.Ready == nil || *s.job.Status.Ready == 0):
-		return summary{phaseProgressing, conditions.ReasonStarting, fmt.Sprintf("the pod of Job %q has not started yet", resources.ReplayName(s.replay))}
+	case s.progress == nil && !hasReadyPod(s.job):
+		message := fmt.Sprintf("the pod of Job %q has not started yet", resources.ReplayName(s.replay))
+		return summary{phaseProgressing, conditions.ReasonStarting, message}
 	case !s.replay.Spec.Execute:
 		return summary{phaseProgressing, conditions.ReasonCounting, "the dry run is counting the selected rows without changing them"}
 	case s.replay.Spec.MarkFailed:
@@ -80,22 +83,27 @@ func (s *replayScope) summary() summary {
 func successSummary(spec v1alpha1.OutboxReplaySpec) summary {
 	switch {
 	case spec.Execute && spec.MarkFailed:
-		return summary{phaseComplete, conditions.ReasonMarkedFailed, "status.marked says how many waiting rows have become FAILED: correct and replay them, or discard them"}
+		return summary{phaseComplete, conditions.ReasonMarkedFailed, "status.marked says how many waiting rows have become FAILED: " +
+			"correct and replay them, or discard them"}
 	case spec.MarkFailed:
-		return summary{phaseDryRunDone, conditions.ReasonDryRun, "status.selected says how many waiting rows match: set execute: true to mark them as FAILED"}
+		return summary{phaseDryRunDone, conditions.ReasonDryRun, "status.selected says how many waiting rows match: " +
+			"set execute: true to mark them as FAILED"}
 	case spec.Execute && spec.Discard:
-		return summary{phaseComplete, conditions.ReasonDiscarded, "the discard is complete: status.discarded says how many rows have moved into the table relayfleet_replay"}
+		return summary{phaseComplete, conditions.ReasonDiscarded, "the discard is complete: " +
+			"status.discarded says how many rows have moved into the table relayfleet_replay"}
 	case spec.Execute:
 		return summary{phaseComplete, conditions.ReasonReplayed, "the replay is complete: " +
 			"status.replayed says how many rows were handed back to the relays for publishing"}
 	case spec.Discard:
-		return summary{phaseDryRunDone, conditions.ReasonDryRun, "status.selected says how many rows match: set execute: true to discard them"}
+		return summary{phaseDryRunDone, conditions.ReasonDryRun, "status.selected says how many rows match: " +
+			"set execute: true to discard them"}
 	default:
-		return summary{phaseDryRunDone, conditions.ReasonDryRun, "status.selected says how many rows match: set execute: true to replay them"}
+		return summary{phaseDryRunDone, conditions.ReasonDryRun, "status.selected says how many rows match: " +
+			"set execute: true to replay them"}
 	}
 }
 
-// caveats continue the message of a success.
+// caveats returns the warnings to append to the message of a successful replay.
 func (s *replayScope) caveats() (text string) {
 	if p := s.progress; p != nil && p.FailedAgain != nil && *p.FailedAgain > 0 {
 		verb := "have"
@@ -120,7 +128,8 @@ func (s *replayScope) finalSummary() summary {
 	}
 	if s.exit != nil {
 		return summary{phaseStalled, conditions.ReasonReplayFailed, fmt.Sprintf(
-			"the replay exited with code %d, and a sidecar keeps pod %q running: see its log, and delete Job %q to continue with the remaining rows",
+			"the replay exited with code %d, and a sidecar keeps pod %q running: "+
+				"see its log, and delete Job %q to continue with the remaining rows",
 			s.exit.ExitCode, s.pod.Name, s.job.Name)}
 	}
 	for _, c := range s.job.Status.Conditions {
@@ -186,7 +195,8 @@ func (s *replayScope) status() v1alpha1.OutboxReplayStatus {
 	return status
 }
 
-// setNumbers keeps the last known numbers if there is no recent report.
+// setNumbers copies the replay's counts and times into the status. It keeps the last known numbers
+// if there is no recent report.
 func (s *replayScope) setNumbers(status *v1alpha1.OutboxReplayStatus) {
 	if p := s.progress; p != nil {
 		status.Selected, status.Skipped = cmp.Or(p.Selected, status.Selected), cmp.Or(p.Skipped, status.Skipped)
@@ -253,22 +263,33 @@ func (s *replayScope) setConditions(status *v1alpha1.OutboxReplayStatus, v summa
 	}
 }
 
+// changedReady returns the condition Ready if it is new or has a new reason, and otherwise nil.
+func changedReady(before, after v1alpha1.OutboxReplayStatus) *metav1.Condition {
+	was := meta.FindStatusCondition(before.Conditions, v1alpha1.ConditionReady)
+	now := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionReady)
+	if was != nil && now != nil && was.Reason == now.Reason {
+		return nil
+	}
+	return now
+}
+
 // recordEvents records an event when a replay starts, ends or becomes Stalled.
 func (r *reconciler) recordEvents(replay *v1alpha1.OutboxReplay, before, after v1alpha1.OutboxReplayStatus) {
-	was, now := meta.FindStatusCondition(before.Conditions, v1alpha1.ConditionReady), meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionReady)
-	if now == nil || was != nil && was.Reason == now.Reason {
+	now := changedReady(before, after)
+	if now == nil {
 		return
 	}
+	hasJustStarted := before.StartedAt == nil && after.StartedAt != nil
 	switch {
 	case meta.IsStatusConditionTrue(after.Conditions, v1alpha1.ConditionStalled):
 		r.events.Eventf(replay, nil, corev1.EventTypeWarning, now.Reason, "Replay", "%s", now.Message)
-	case now.Status == metav1.ConditionTrue || now.Reason == conditions.ReasonSuspended || before.StartedAt == nil && after.StartedAt != nil:
+	case now.Status == metav1.ConditionTrue || now.Reason == conditions.ReasonSuspended || hasJustStarted:
 		r.events.Eventf(replay, nil, corev1.EventTypeNormal, now.Reason, "Replay", "%s", now.Message)
 	}
 }
 
-// shouldWriteStatus writes conditions at once, large changes of the counts after StepInterval, and
-// the rest with the heartbeat.
+// shouldWriteStatus reports whether a status write is due. Conditions are written at once, large
+// changes of the counts after StepInterval, and the rest with the heartbeat.
 func shouldWriteStatus(before, after v1alpha1.OutboxReplayStatus, sinceWrite time.Duration) bool {
 	withoutCounts := func(s v1alpha1.OutboxReplayStatus) v1alpha1.OutboxReplayStatus {
 		if s.Selected != nil {
@@ -283,15 +304,19 @@ func shouldWriteStatus(before, after v1alpha1.OutboxReplayStatus, sinceWrite tim
 	if sinceWrite >= reconciling.Heartbeat {
 		return reconciling.Differ(before, after)
 	}
-	return sinceWrite >= reconciling.StepInterval && (reconciling.DoubledOrHalved(before.Replayed, after.Replayed, 0) ||
-		reconciling.DoubledOrHalved(before.Discarded, after.Discarded, 0) || reconciling.DoubledOrHalved(before.Marked, after.Marked, 0) ||
-		reconciling.DoubledOrHalved(before.Selected, after.Selected, 0))
+	if sinceWrite < reconciling.StepInterval {
+		return false
+	}
+	progressJumped := reconciling.DoubledOrHalved(before.Replayed, after.Replayed, 0) ||
+		reconciling.DoubledOrHalved(before.Discarded, after.Discarded, 0) ||
+		reconciling.DoubledOrHalved(before.Marked, after.Marked, 0)
+	return progressJumped || reconciling.DoubledOrHalved(before.Selected, after.Selected, 0)
 }
 
 // logStep logs one line for each step of a replay, because all its conditions have the same reason.
 func logStep(ctx context.Context, before, after v1alpha1.OutboxReplayStatus) {
-	was, now := meta.FindStatusCondition(before.Conditions, v1alpha1.ConditionReady), meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionReady)
-	if now == nil || was != nil && was.Reason == now.Reason {
+	now := changedReady(before, after)
+	if now == nil {
 		return
 	}
 	log := ctrllog.FromContext(ctx)

@@ -44,8 +44,10 @@ func Waiting(reason, message string) *WaitingError { return &WaitingError{reason
 func (e *WaitingError) Error() string { return e.Reason + ": " + e.Message }
 
 const (
+	// RetryWaiting is the requeue delay after a WaitingError.
 	RetryWaiting = 5 * time.Second
-	// RetryStalled catches fixes that trigger no watch, such as the deletion of a foreign object.
+	// RetryStalled is the requeue delay after a StalledError. It catches fixes that trigger no watch,
+	// such as the deletion of a foreign object.
 	RetryStalled = time.Minute
 	// ResyncInterval is the longest time between two reconciles of a resource.
 	ResyncInterval = 10 * time.Minute
@@ -85,9 +87,11 @@ func StalledConditions(object client.Object, problem *StalledError) []metav1.Con
 	return []metav1.Condition{ready, stalled}
 }
 
-// WriteStalled drops all conditions but Ready and Stalled, because no reconcile keeps them current.
+// WriteStalled writes the status and an event for a problem that keeps a reconcile from starting.
+// It drops all conditions but Ready and Stalled, because no reconcile keeps them current.
 func WriteStalled(
-	ctx context.Context, c client.Client, recorder events.EventRecorder, object client.Object, current []metav1.Condition, problem *StalledError,
+	ctx context.Context, c client.Client, recorder events.EventRecorder,
+	object client.Object, current []metav1.Condition, problem *StalledError,
 ) error {
 	if was := meta.FindStatusCondition(current, v1alpha1.ConditionStalled); was != nil &&
 		was.Message == problem.Message && was.ObservedGeneration == object.GetGeneration() {
@@ -107,7 +111,8 @@ func WriteStalled(
 	data, err := json.Marshal(append(patch,
 		set("/status/observedGeneration", object.GetGeneration()), set("/status/conditions", StalledConditions(object, problem))))
 	if err == nil {
-		err = c.Status().Patch(ctx, resources.MetadataOf(object), client.RawPatch(types.JSONPatchType, data), client.FieldOwner(resources.FieldOwner))
+		err = c.Status().Patch(ctx, resources.MetadataOf(object),
+			client.RawPatch(types.JSONPatchType, data), client.FieldOwner(resources.FieldOwner))
 	}
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("write status: %w", err)
@@ -116,7 +121,8 @@ func WriteStalled(
 	return nil
 }
 
-// Undecodable returns nil unless the cache holds a placeholder for the resource.
+// Undecodable returns a StalledError if the stored resource could not be decoded, and otherwise
+// nil.
 func Undecodable(object client.Object) *StalledError {
 	problem := decoding.Problem(object)
 	if problem == "" {
@@ -127,7 +133,8 @@ func Undecodable(object client.Object) *StalledError {
 		resources.KindOf(object), client.ObjectKeyFromObject(object), Truncate(problem, MaxCauseLength)))
 }
 
-// SpecChanged also passes a resource that becomes decodable or undecodable through its status.
+// SpecChanged returns a predicate that passes changes of the spec. It also passes a resource that
+// becomes decodable or undecodable through its status.
 func SpecChanged() predicate.Predicate {
 	return predicate.Or(predicate.GenerationChangedPredicate{}, predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		return decoding.Problem(e.ObjectOld) != decoding.Problem(e.ObjectNew)

@@ -25,7 +25,7 @@ func NewRecorder(m manager.Manager) events.EventRecorder {
 	return recorder{m.GetEventRecorder(resources.FieldOwner)}
 }
 
-// Eventf is for events.EventRecorder.
+// Eventf implements events.EventRecorder.
 func (r recorder) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
 	r.EventRecorder.Eventf(regarding, related, kind, reason, action, "%s", Truncate(fmt.Sprintf(note, args...), maxNote))
 }

@@ -15,7 +15,8 @@ const (
 	Heartbeat = 10 * time.Minute
 )
 
-// DoubledOrHalved is also true for a number that becomes known or unknown.
+// DoubledOrHalved reports whether a number has changed by a factor of two or more, with the larger
+// value above floor. It is also true for a number that becomes known or unknown.
 func DoubledOrHalved(before, after *int64, floor int64) bool {
 	if before == nil || after == nil {
 		return before != after
@@ -24,5 +25,5 @@ func DoubledOrHalved(before, after *int64, floor int64) bool {
 	return high > floor && high >= 2*low
 }
 
-// Differ compares as the API server does.
+// Differ reports whether a and b differ by the API server's semantic equality.
 func Differ[T any](a, b T) bool { return !equality.Semantic.DeepEqual(a, b) }

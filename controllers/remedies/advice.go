@@ -51,10 +51,12 @@ func databaseCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string
 		}
 	}
 	if spec.Database.Host == "" {
-		return uriOrCASource(spec) + " cannot be read: write a URI as postgresql://user:password@host:port/database, with %40 for an @ in the password, and certificates as PEM"
+		return uriOrCASource(spec) + " cannot be read: " +
+			"write a URI as postgresql://user:password@host:port/database, with %40 for an @ in the password, and certificates as PEM"
 	}
 	objects, _ := lookupSources(databaseSources(spec), details)
-	return cmp.Or(strings.Join(objects, " and "), uriOrCASource(spec)) + " cannot be read: write username and password as text, and certificates as PEM"
+	return cmp.Or(strings.Join(objects, " and "), uriOrCASource(spec)) +
+		" cannot be read: write username and password as text, and certificates as PEM"
 }
 
 // parameterRemedies says what to write instead of a refused URI parameter.
@@ -67,9 +69,10 @@ var parameterRemedies = map[string]string{
 	"password":    "move it to postgresql://user:password@host",
 }
 
-// sessionRemedy replaces the advice to set pooling Transaction, which admission refuses with claims
-// by shard.
-const sessionRemedy = "claims by shard need a session: connect directly or through a pooler in session mode, or use a preset with a status column"
+// sessionRemedy is the advice for a fleet that claims by shard behind a pooler in transaction mode.
+// The usual advice, to set pooling to Transaction, is invalid for such a fleet.
+const sessionRemedy = "claims by shard need a session: " +
+	"connect directly or through a pooler in session mode, or use a preset with a status column"
 
 func parameterRemedy(spec *v1alpha1.OutboxRelaySpec, name string) string {
 	if name == "pgbouncer" && spec.ByShard() {
@@ -98,12 +101,15 @@ func databaseRefusesLogin(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 	switch identity := spec.Database.Identity; {
 	case identity == nil:
 	case identity.Azure != nil:
-		return "the database refuses the Entra token: check that the server allows Entra logins, and that the user is the role that was created for the identity in spec.database.identity.azure"
+		return "the database refuses the Entra token: check that the server allows Entra logins, " +
+			"and that the user is the role that was created for the identity in spec.database.identity.azure"
 	case identity.Google != nil:
-		return "the database refuses the IAM token: check the flag cloudsql.iam_authentication, that the user is the service account's address without .gserviceaccount.com, " +
+		return "the database refuses the IAM token: check the flag cloudsql.iam_authentication, " +
+			"that the user is the service account's address without .gserviceaccount.com, " +
 			"and that the service account has roles/cloudsql.instanceUser"
 	default:
-		return "the database refuses the IAM token: check the region in spec.database.identity, that the host is the server's own endpoint, " +
+		return "the database refuses the IAM token: " +
+			"check the region in spec.database.identity, that the host is the server's own endpoint, " +
 			"that the user has rds_iam, and that the role may rds-db:connect as that user"
 	}
 	objects, _ := lookupSources(databaseSources(spec), []string{problem.DetailURI, problem.DetailUsername, problem.DetailPassword})
@@ -136,13 +142,15 @@ func unreadableSequence(spec *v1alpha1.OutboxRelaySpec, details []string) string
 	if !IsAboutSequence(spec, details) {
 		return ""
 	}
-	return "the database user is not allowed to read the sequence of the ordering column of table " + TableName(spec) + ": grant SELECT on it"
+	return "the database user is not allowed to read the sequence of the ordering column of table " + TableName(spec) +
+		": grant SELECT on it"
 }
 
 // IsAboutSequence reports whether the details name the column that orders the events of a key or
 // shard.
 func IsAboutSequence(spec *v1alpha1.OutboxRelaySpec, details []string) bool {
-	return (spec.ByShard() || spec.Ordering.Mode == v1alpha1.OrderingKey) && slices.Equal(details, []string{"sequence"})
+	needsSequence := spec.ByShard() || spec.Ordering.Mode == v1alpha1.OrderingKey
+	return needsSequence && slices.Equal(details, []string{"sequence"})
 }
 
 func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {
@@ -175,12 +183,15 @@ func brokerRefusesLogin(spec *v1alpha1.OutboxRelaySpec, details []string) string
 		return "the broker refuses the connection's user: let " + brokerList(spec) + " allow it, or write spec.kafka.authentication"
 	}
 	if identity := spec.Kafka.Authentication.Identity; identity != nil && identity.Google != nil {
-		return brokerList(spec) + " refuses the IAM token: check that the service account in spec.kafka.authentication.identity.google has roles/managedkafka.client"
+		return brokerList(spec) + " refuses the IAM token: " +
+			"check that the service account in spec.kafka.authentication.identity.google has roles/managedkafka.client"
 	} else if identity != nil {
-		return brokerList(spec) + " refuses the IAM token: check the region in spec.kafka.authentication.identity, and that the role may kafka-cluster:Connect"
+		return brokerList(spec) + " refuses the IAM token: " +
+			"check the region in spec.kafka.authentication.identity, and that the role may kafka-cluster:Connect"
 	}
 	if token, ok := brokerSources(spec)[problem.DetailToken]; ok {
-		return brokerList(spec) + " refuses the token in " + token.object + ": check that it is renewed before it expires, and its permissions"
+		return brokerList(spec) + " refuses the token in " + token.object + ": check that it is renewed before it expires, " +
+			"and its permissions"
 	}
 	return brokerList(spec) + " refuses user or password: correct the objects that spec.kafka.authentication names"
 }

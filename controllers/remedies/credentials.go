@@ -52,7 +52,8 @@ func brokerSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 	return all
 }
 
-// registryObjects names the objects that the details point to.
+// registryObjects names the Secrets and ConfigMaps of the schema registry that a report's details
+// refer to.
 func registryObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	const field = "spec.schemaRegistry"
 	registry, all := ptr.Deref(spec.SchemaRegistry, v1alpha1.SchemaRegistry{}), map[string]credentialFile{}
@@ -80,7 +81,8 @@ func collectorObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	return namedObjects(all, details, field)
 }
 
-// namedObjects falls back on the field of the spec if the details point to none of its objects.
+// namedObjects names the Secrets and ConfigMaps that a report's details refer to. If there are
+// none, it names the field of the spec.
 func namedObjects(all map[string]credentialFile, details []string, field string) string {
 	objects, _ := lookupSources(all, details)
 	return cmp.Or(strings.Join(objects, " and "), "an object that "+field+" names")
@@ -106,7 +108,9 @@ func addSecret(all map[string]credentialFile, detail string, from *v1alpha1.Secr
 	}
 }
 
-func addCertificates(all map[string]credentialFile, ca *v1alpha1.CertificateSource, client *v1alpha1.ClientCertificateSource, field string) {
+func addCertificates(
+	all map[string]credentialFile, ca *v1alpha1.CertificateSource, client *v1alpha1.ClientCertificateSource, field string,
+) {
 	if object := certificateObject(ca); object != "" {
 		all[problem.DetailCA] = credentialFile{object, field + ".caFrom"}
 	}
@@ -120,7 +124,8 @@ func addCertificates(all map[string]credentialFile, ca *v1alpha1.CertificateSour
 	}
 }
 
-// certificateObject is empty where the spec names no certificates.
+// certificateObject names the Secret or ConfigMap with the CA certificates. The result is empty
+// where the spec names no certificates.
 func certificateObject(ca *v1alpha1.CertificateSource) string {
 	switch {
 	case ca == nil:

@@ -1,4 +1,4 @@
-// Package remedies words the problems that relays report, in messages that name the fix.
+// Package remedies turns the problems that relays report into messages that name the fix.
 //
 // The texts are in the rows of package problem. This package fills in the names from the spec,
 // because reports are not trusted, and has the few messages whose advice depends on the spec.
@@ -82,7 +82,8 @@ func TableName(spec *v1alpha1.OutboxRelaySpec) string {
 	return fmt.Sprintf("%q", t.Schema+"."+t.Name)
 }
 
-// affectedTable is the outbox, unless the details name one of the relays' own tables.
+// affectedTable names the table that has the problem. That is the outbox, unless the details name
+// one of the relays' own tables.
 func affectedTable(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	switch {
 	case slices.Contains(details, problem.DetailCrashes):
@@ -93,7 +94,7 @@ func affectedTable(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	return TableName(spec)
 }
 
-// columnList starts with a space, unless it is empty.
+// columnList joins column names for a message. The result starts with a space, unless it is empty.
 func columnList(details []string) string {
 	if len(details) == 0 {
 		return ""
@@ -101,7 +102,8 @@ func columnList(details []string) string {
 	return " " + strings.Join(details, ", ")
 }
 
-// presetName takes the name of a preset as the only detail.
+// presetName names the preset in details[0] for a message, or gives a general phrase if it is
+// unknown.
 func presetName(details []string) string {
 	if len(details) == 0 || !slices.Contains(settings.Presets(), details[0]) {
 		return "another preset, which relayfleet schema check names"
@@ -109,7 +111,8 @@ func presetName(details []string) string {
 	return "preset " + details[0]
 }
 
-// sessionList is empty unless the details name database sessions.
+// sessionList names the database sessions in details, after the preposition. It is empty if there
+// are none.
 func sessionList(preposition string, details []string) string {
 	sessions := problem.Sessions(details)
 	if len(sessions) == 0 {
@@ -118,9 +121,9 @@ func sessionList(preposition string, details []string) string {
 	return preposition + strings.Join(sessions, " and ")
 }
 
-// ownerName takes the name of the fleet that owns the table as the only detail. The operator itself
-// never discloses a name from another namespace. A name with a namespace is one that the fleet's
-// own relays have read in their database.
+// ownerName describes the fleet that owns the table, whose name is in details[0]. The operator
+// itself never discloses a name from another namespace. A name with a namespace is one that the
+// fleet's own relays have read in their database.
 func ownerName(details []string) string {
 	switch {
 	case len(details) == 0:
@@ -132,14 +135,19 @@ func ownerName(details []string) string {
 	}
 }
 
-// Refusal explains why another fleet's record keeps the fleet, given as namespace/name, from its
-// table.
+// Refusal returns the message for a fleet that may not use its table, because another destination
+// is recorded and protected. fleet is given as namespace/name.
 func Refusal(spec *v1alpha1.OutboxRelaySpec, fleet string, r report.Refusal) string {
 	if r.Refusing == nil {
 		return Message(problem.Ownership.Row(problem.DestinationProtected), spec, nil)
 	}
 	if r.Own == nil { // The relay is of an earlier version, and the spec tells only the topic.
-		r.Own = &report.Destination{Fleet: fleet, Topic: spec.Topic, TopicColumn: r.Refusing.TopicColumn, TopicTemplate: r.Refusing.TopicTemplate}
+		r.Own = &report.Destination{
+			Fleet:         fleet,
+			Topic:         spec.Topic,
+			TopicColumn:   r.Refusing.TopicColumn,
+			TopicTemplate: r.Refusing.TopicTemplate,
+		}
 	}
 	return r.Cause(TableName(spec)) + "; " + r.Advice("spec.destination.replaces")
 }

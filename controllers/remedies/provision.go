@@ -31,15 +31,17 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 	}
 	switch {
 	case f.Step == report.StepSameDatabase:
-		return failed(problem.NeedsUser, "spec.provision.table.ownerURIFrom and spec.database point to different databases: correct one of them")
+		return failed(problem.NeedsUser,
+			"spec.provision.table.ownerURIFrom and spec.database point to different databases: correct one of them")
 	case f.Code == problem.DestinationProtected && f.Refusing != nil:
 		return Remedy{string(f.Code), problem.NeedsUser, Refusal(spec, "", f.Refusal)} // A Job reports its fleet's name.
 	case f.Code == problem.DestinationProtected:
-		return Remedy{string(f.Code), problem.NeedsUser, unnamedPredecessor(spec, f)}
+		return Remedy{string(f.Code), problem.NeedsUser, unconfirmedReplacement(spec, f)}
 	case f.Step == report.StepTopic && f.Code == problem.TopicForbidden:
 		return failed(problem.Misconfigured, "the fleet's Kafka user is not allowed to create "+TopicName(spec)+": grant Create on it")
 	case f.Step == report.StepTopic:
-		return failed(problem.Misconfigured, "the broker refuses to create "+TopicName(spec)+": check that spec.provision.topic asks for no more replicas than there are brokers"+seeJobLog)
+		return failed(problem.Misconfigured, "the broker refuses to create "+TopicName(spec)+
+			": check that spec.provision.topic asks for no more replicas than there are brokers"+seeJobLog)
 	case f.Step == report.StepBroker && problem.Broker.Has(f.Code):
 		return asForRelays(problem.Broker)
 	case f.Step == report.StepTable && f.Code == problem.StatusUnmapped:
@@ -50,7 +52,7 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 		return failed(problem.Misconfigured, fmt.Sprintf("the database user is not allowed to create or alter table %s, "+
 			"or to grant access to it: give the owner's login in spec.provision.table.ownerURIFrom%s", TableName(spec), seeJobLog))
 	case f.Step != report.StepDatabase && problem.Database.Has(f.Code) && f.Code != problem.DatabaseFailed:
-		return asForOwner(problem.Database.Row(f.Code), spec, f.Details)
+		return ownerLoginRemedy(problem.Database.Row(f.Code), spec, f.Details)
 	case f.Step == report.StepDatabase && problem.Database.Has(f.Code):
 		return asForRelays(problem.Database)
 	case problem.Schema.Has(f.Code):
@@ -60,8 +62,8 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 	}
 }
 
-// whyNotCreated takes the roles in which the mapping differs from its preset. The Job of an older
-// image reports none.
+// whyNotCreated explains why the Job could not create the table. details lists the columns in which
+// the mapping differs from its preset. The Job of an older image reports none.
 func whyNotCreated(details []string) string {
 	if len(details) == 0 || slices.Contains(details, problem.DetailJournal) {
 		return "its name must not be taken, and spec.mapping must not change the preset's columns"
@@ -69,31 +71,36 @@ func whyNotCreated(details []string) string {
 	return "the Job can only create a preset's own columns, but spec.mapping changes" + columnList(details)
 }
 
-func unnamedPredecessor(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) string {
+func unconfirmedReplacement(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) string {
 	field, missing := "table", "table "+TableName(spec)
 	if f.Step == report.StepTopic {
 		field, missing = "topic", TopicName(spec)
 	}
 	return fmt.Sprintf("%[1]s does not exist, and the Job will not create it, because the fleet has already published with %[2]s %[3]q: "+
-		"correct spec.%[2]s, or if you mean to replace that %[2]s, set spec.destination.replaces: {%[2]s: %[3]q}", missing, field, f.Previous)
+		"correct spec.%[2]s, or if you mean to replace that %[2]s, set spec.destination.replaces: {%[2]s: %[3]q}",
+		missing, field, f.Previous)
 }
 
 func existingRows(spec *v1alpha1.OutboxRelaySpec) string {
 	choice := "set spec.provision.table.existingRows to Publish or Skip, or map the column that marks them"
 	if table := spec.Provision.Table; table != nil && table.ExistingRows == "Skip" {
-		choice = "Skip is not applied a second time, so set spec.provision.table.existingRows to Publish, or run relayfleet schema apply --existing-rows skip"
+		choice = "Skip is not applied a second time, so set spec.provision.table.existingRows to Publish, " +
+			"or run relayfleet schema apply --existing-rows skip"
 	}
 	return "table " + TableName(spec) + " holds rows that may already have been published, so the Job has not changed it: " + choice
 }
 
-// asForOwner names the Secret of the table's owner, if the Job has logged in with that.
-func asForOwner(row problem.Row, spec *v1alpha1.OutboxRelaySpec, details []string) Remedy {
+// ownerLoginRemedy returns the remedy for a database problem of the Job. If the Job logs in with
+// ownerURIFrom, the message names that Secret instead of the relays' own.
+func ownerLoginRemedy(row problem.Row, spec *v1alpha1.OutboxRelaySpec, details []string) Remedy {
 	if spec.Provision.Table == nil || spec.Provision.Table.OwnerURIFrom == nil {
 		return Remedy{row.Reason, row.Recovery, Message(row, spec, details)}
 	}
 	owners := *spec
 	owners.Database = v1alpha1.Database{
-		URIFrom: *spec.Provision.Table.OwnerURIFrom, TLS: v1alpha1.DatabaseTLS{Mode: spec.Database.TLS.Mode, CAFrom: spec.Database.TLS.CAFrom},
+		URIFrom: *spec.Provision.Table.OwnerURIFrom,
+		TLS:     v1alpha1.DatabaseTLS{Mode: spec.Database.TLS.Mode, CAFrom: spec.Database.TLS.CAFrom},
 	}
-	return Remedy{row.Reason, row.Recovery, strings.ReplaceAll(Message(row, &owners, details), "spec.database.uriFrom", "spec.provision.table.ownerURIFrom")}
+	message := strings.ReplaceAll(Message(row, &owners, details), "spec.database.uriFrom", "spec.provision.table.ownerURIFrom")
+	return Remedy{row.Reason, row.Recovery, message}
 }

@@ -15,7 +15,8 @@ import (
 // maxWarnings is how many warnings a message spells out.
 const maxWarnings = 4
 
-// WarningsNote ends the message of SchemaValid; it is empty without warnings.
+// WarningsNote returns the schema check's warnings as a suffix for a message, or "" if there are
+// none.
 func WarningsNote(codes []problem.Code) string {
 	var parts []string
 	for _, code := range codes[:min(len(codes), maxWarnings)] {
@@ -29,7 +30,7 @@ func WarningsNote(codes []problem.Code) string {
 		return ""
 	}
 	note := "; warnings: " + strings.Join(parts, ", ")
-	if len(codes) == 1 && codes[0] == problem.KeySubjectUnused { // That command asks no registry.
+	if len(codes) == 1 && codes[0] == problem.KeySubjectUnused { // The schema check does not query the registry, so it has no fix.
 		return note
 	}
 	return note + "; relayfleet schema check prints the fix"
@@ -47,7 +48,8 @@ func RefusingTopics(topics []report.RefusingTopic) string {
 	if slices.ContainsFunc(topics, func(t report.RefusingTopic) bool { return len(t.Partitions) > 0 }) {
 		others = "partitions"
 	}
-	return topicList(topics) + ": those events wait and other " + others + " continue; the relays' logs name every such topic and the broker's error"
+	return topicList(topics) + ": those events wait and other " + others + " continue; " +
+		"the relays' logs name every such topic and the broker's error"
 }
 
 // HeldBackByTopics is the message of the condition Publishing while events wait because partitions
@@ -71,7 +73,8 @@ func WrongTopics(topics []report.RefusingTopic, doOthersFlow bool) string {
 func topicList(topics []report.RefusingTopic) string {
 	var causes []string
 	for _, t := range topics {
-		causes = append(causes, fmt.Sprintf("topic %q %s%s", t.Name, cmp.Or(topicCauses[t.Code], "refuses records"), partitionList(t.Partitions)))
+		cause := cmp.Or(topicCauses[t.Code], "refuses records")
+		causes = append(causes, fmt.Sprintf("topic %q %s%s", t.Name, cause, partitionList(t.Partitions)))
 	}
 	if i := slices.IndexFunc(topics, func(t report.RefusingTopic) bool { return t.RefusesTimestamps }); i >= 0 {
 		causes[i] += " (" + problem.RefusedTimestamp + ")"

@@ -57,8 +57,9 @@ type Fleet struct {
 	ReplaceAtOnce bool
 }
 
-// Deployment runs the relays.
+// Deployment returns the Deployment that runs the relays.
 func Deployment(relay *v1alpha1.OutboxRelay, fleet Fleet) *applyappsv1.DeploymentApplyConfiguration {
+	podLabels := labels.Merge(childLabels(relay), labels.Set{LabelResource: string(relay.UID), labelRevision: revision(relay, fleet)})
 	return applyappsv1.Deployment(Name(relay), relay.Namespace).
 		WithLabels(withCommonLabels(relay, childLabels(relay))).
 		WithAnnotations(commonAnnotations(relay)).
@@ -68,12 +69,11 @@ func Deployment(relay *v1alpha1.OutboxRelay, fleet Fleet) *applyappsv1.Deploymen
 			WithRevisionHistoryLimit(keptReplicaSets).
 			WithSelector(applymetav1.LabelSelector().WithMatchLabels(Selector(relay))).
 			WithStrategy(rollout(fleet)).
-			WithTemplate(podTemplate(relay, labels.Merge(childLabels(relay), labels.Set{LabelResource: string(relay.UID), labelRevision: revision(relay, fleet)})).
-				WithSpec(pod(relay, fleet))))
+			WithTemplate(podTemplate(relay, podLabels).WithSpec(pod(relay, fleet))))
 }
 
-// rollout keeps old relays until new ones are ready, so a bad configuration stops the rollout but
-// not publishing.
+// rollout returns the Deployment's update strategy. It normally keeps old relays until new ones are
+// ready, so a bad configuration stops the rollout but not publishing.
 func rollout(fleet Fleet) *applyappsv1.DeploymentStrategyApplyConfiguration {
 	unavailable := intstr.FromInt32(0)
 	if fleet.ReplaceAtOnce {
@@ -104,7 +104,8 @@ func pod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConf
 	return spec
 }
 
-// pullSecrets names each Secret once: server-side apply refuses duplicates.
+// pullSecrets merges the image pull Secrets of the spec and the installation. It names each Secret
+// once: server-side apply refuses duplicates.
 func pullSecrets(relay *v1alpha1.OutboxRelay, fleet Fleet) (names []string) {
 	for _, secret := range relay.Spec.Pod.ImagePullSecrets {
 		names = append(names, secret.Name)
@@ -139,7 +140,8 @@ func container(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.ContainerA
 		WithVolumeMounts(mounts(relay)...)
 }
 
-// arguments sets the shutdown grace to the lease, so SIGTERM does not shorten a send.
+// arguments returns the relay's command line. It sets the shutdown grace to the lease, so SIGTERM
+// does not shorten a send.
 func arguments(relay *v1alpha1.OutboxRelay) []string {
 	args := []string{
 		"relay",
@@ -184,7 +186,8 @@ func probe(path string) *applycorev1.ProbeApplyConfiguration {
 		WithTimeoutSeconds(2)
 }
 
-// withDefaults adds a default only where it cannot conflict with the user's request or limit.
+// withDefaults returns the container's requests and limits. It adds a default only where it cannot
+// conflict with the user's request or limit.
 func withDefaults(r v1alpha1.Resources) (requests, limits corev1.ResourceList) {
 	requests, limits = maps.Clone(r.Requests), maps.Clone(r.Limits)
 	if requests == nil {
@@ -209,9 +212,9 @@ func setUnless(list, other corev1.ResourceList, name corev1.ResourceName, value 
 	}
 }
 
-// labelRevision lets a rollout spread the new pods without counting the old ones. matchLabelKeys
-// would too, but the API server copies its keys into a pod's selector and then refuses to restore
-// that pod.
+// labelRevision identifies a version of the pod template. It lets a rollout spread the new pods
+// without counting the old ones. matchLabelKeys would too, but the API server copies its keys into
+// a pod's selector and then refuses to restore that pod.
 const labelRevision = "outbox.relayfleet.io/revision"
 
 func revision(relay *v1alpha1.OutboxRelay, fleet Fleet) string {

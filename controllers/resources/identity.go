@@ -19,8 +19,8 @@ const (
 	identityTokenFile = "identity-token"
 	identityCAFile    = "identity-ca.crt"
 	azureAudience     = "api://AzureADTokenExchange"
-	// identityTokenSeconds is the API server's default. The kubelet replaces the token after four
-	// fifths of that time.
+	// identityTokenSeconds is the lifetime of a projected token, and the API server's default. The
+	// kubelet replaces the token after 80% of that time.
 	identityTokenSeconds = 3600
 )
 
@@ -28,7 +28,9 @@ const (
 // administrator.
 func BindsCloudRole(spec *v1alpha1.OutboxRelaySpec) bool {
 	login := spec.Kafka.Authentication
-	return spec.ServiceAccount != nil || identityFiles(spec.Database.Identity) != nil || login != nil && identityFiles(login.Identity) != nil
+	mountsDatabaseToken := identityFiles(spec.Database.Identity) != nil
+	mountsKafkaToken := login != nil && identityFiles(login.Identity) != nil
+	return spec.ServiceAccount != nil || mountsDatabaseToken || mountsKafkaToken
 }
 
 // RemoveIdentityTokens takes the projected tokens out of a pod, and reports whether there were any.
@@ -45,11 +47,18 @@ func RemoveIdentityTokens(pod *corev1.PodSpec) (removed bool) {
 	return removed
 }
 
-// identityFiles is nil for AWS, whose webhook mounts the token.
+// identityFiles returns the token and CA files to mount for Azure or Google. The result is nil for
+// AWS, whose webhook mounts the token.
 func identityFiles(identity *v1alpha1.Identity) []*applycorev1.VolumeProjectionApplyConfiguration {
 	files := func(audience string) []*applycorev1.VolumeProjectionApplyConfiguration {
-		token := applycorev1.ServiceAccountTokenProjection().WithAudience(audience).WithExpirationSeconds(identityTokenSeconds).WithPath(identityTokenFile)
-		return []*applycorev1.VolumeProjectionApplyConfiguration{applycorev1.VolumeProjection().WithServiceAccountToken(token), certificates(identity.CAFrom, identityCAFile)}
+		token := applycorev1.ServiceAccountTokenProjection().
+			WithAudience(audience).
+			WithExpirationSeconds(identityTokenSeconds).
+			WithPath(identityTokenFile)
+		return []*applycorev1.VolumeProjectionApplyConfiguration{
+			applycorev1.VolumeProjection().WithServiceAccountToken(token),
+			certificates(identity.CAFrom, identityCAFile),
+		}
 	}
 	switch {
 	case identity == nil:
@@ -62,8 +71,8 @@ func identityFiles(identity *v1alpha1.Identity) []*applycorev1.VolumeProjectionA
 	return nil
 }
 
-// googleAudience is the pool's name for GKE, and otherwise the audience that a provider accepts by
-// default.
+// googleAudience returns the audience of the token for Google. It is the pool's name for GKE, and
+// otherwise the audience that a provider accepts by default.
 func googleAudience(provider string) string {
 	if poolAndCluster, isGKE := strings.CutPrefix(provider, "identitynamespace:"); isGKE {
 		pool, _, _ := strings.Cut(poolAndCluster, ":")

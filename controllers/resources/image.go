@@ -9,7 +9,7 @@ import (
 // Image is the installation's image for relays, and what a pod needs to run it.
 type Image struct {
 	Name string
-	// Architecture is the one that the manager's pod selects; empty: any.
+	// Architecture is the CPU architecture in the node selector of the manager's pod. Empty means any.
 	Architecture string
 	PullSecrets  []string
 }

@@ -32,8 +32,8 @@ const (
 	defaultReplayDeadlineSeconds = 86400
 	// jobGraceSeconds is the time to finish the current batch at shutdown.
 	jobGraceSeconds = 30
-	// replayRetries is low because a replay waits out database outages without exiting. SIGTERM does
-	// not count as a failure.
+	// replayRetries is the Job's backoff limit. It is low because a replay waits out database outages
+	// without exiting. SIGTERM does not count as a failure.
 	replayRetries = 4
 
 	// The exit codes of `relayfleet replay` after SIGTERM and after a permanent error.
@@ -150,14 +150,15 @@ func ReplayJob(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay, fleet
 			WithPodReplacementPolicy(batchv1.Failed).
 			WithPodFailurePolicy(applybatchv1.PodFailurePolicy().WithRules(
 				applybatchv1.PodFailurePolicyRule().WithAction(batchv1.PodFailurePolicyActionIgnore).WithOnPodConditions(
-					applybatchv1.PodFailurePolicyOnPodConditionsPattern().WithType(corev1.DisruptionTarget).WithStatus(corev1.ConditionTrue)),
+					applybatchv1.PodFailurePolicyOnPodConditionsPattern().
+						WithType(corev1.DisruptionTarget).WithStatus(corev1.ConditionTrue)),
 				onExit(batchv1.PodFailurePolicyActionIgnore, exitInterrupted),
 				onExit(batchv1.PodFailurePolicyActionFailJob, exitRefused))).
 			WithTemplate(podTemplate(relay, labels.Merge(replayLabels(replay), labels.Set{LabelResource: string(replay.UID)})).
 				WithSpec(replayPod(relay, fleet))))
 }
 
-// replayPod has no Kafka credentials.
+// replayPod returns the pod of a replay's Job, which has no Kafka credentials.
 func replayPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConfiguration {
 	spec := jobPod(relay, fleet, ReplayContainer)
 	removeVolume(spec, kafkaVolume)
@@ -185,8 +186,8 @@ func removeVolume(spec *applycorev1.PodSpecApplyConfiguration, name string) {
 	c.VolumeMounts = slices.DeleteFunc(c.VolumeMounts, func(m applycorev1.VolumeMountApplyConfiguration) bool { return *m.Name == name })
 }
 
-// replayLabels differ from relay labels only in the component, so the fleet's NetworkPolicy selects
-// the pod and its Deployment does not.
+// replayLabels returns the labels of a replay's children. They differ from relay labels only in the
+// component, so the fleet's NetworkPolicy selects the pod and its Deployment does not.
 func replayLabels(replay *v1alpha1.OutboxReplay) labels.Set {
 	return labels.Set{
 		labelName: "relayfleet", labelInstance: replay.Spec.Relay.Name, labelComponent: ComponentReplay,

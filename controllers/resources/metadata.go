@@ -21,7 +21,8 @@ type commonKeys struct {
 	Annotations []string `json:"annotations,omitempty"`
 }
 
-// commonLabels leaves out the labels that select children, although the CRD refuses them too.
+// commonLabels returns the labels of spec.commonMetadata. It leaves out the labels that select
+// children, although the CRD refuses them too.
 func commonLabels(relay *v1alpha1.OutboxRelay) map[string]string {
 	common := stringMap(relay.Spec.CommonMetadata.Labels)
 	for key := range childLabels(relay) {
@@ -34,7 +35,8 @@ func withCommonLabels(relay *v1alpha1.OutboxRelay, own labels.Set) labels.Set {
 	return labels.Merge(commonLabels(relay), own)
 }
 
-// commonAnnotations is nil for a fleet without common metadata, whose children stay as they are.
+// commonAnnotations returns the annotations of spec.commonMetadata, plus annotationCommonKeys. The
+// result is nil for a fleet without common metadata, whose children stay as they are.
 func commonAnnotations(relay *v1alpha1.OutboxRelay) map[string]string {
 	annotations := stringMap(relay.Spec.CommonMetadata.Annotations)
 	keys := commonKeys{slices.Sorted(maps.Keys(commonLabels(relay))), slices.Sorted(maps.Keys(annotations))}
@@ -79,7 +81,8 @@ func PodOverrides(spec *v1alpha1.OutboxRelaySpec) v1alpha1.PodOverrides {
 	return pod
 }
 
-// overlay keeps a nil map nil, because an empty one would change the hash of the spec.
+// overlay merges two maps, and above wins. It keeps a nil map nil, because an empty one would
+// change the hash of the spec.
 func overlay[V any](below, above map[string]V) map[string]V {
 	if len(below) == 0 {
 		return above
@@ -89,7 +92,8 @@ func overlay[V any](below, above map[string]V) map[string]V {
 	return all
 }
 
-// podTemplate has the user's labels and annotations, and the operator's own labels.
+// podTemplate returns a template that has the user's labels and annotations, and the operator's own
+// labels.
 func podTemplate(relay *v1alpha1.OutboxRelay, own labels.Set) *applycorev1.PodTemplateSpecApplyConfiguration {
 	pod := PodOverrides(&relay.Spec)
 	return applycorev1.PodTemplateSpec().WithLabels(labels.Merge(stringMap(pod.Labels), own)).WithAnnotations(stringMap(pod.Annotations))

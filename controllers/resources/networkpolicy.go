@@ -17,7 +17,8 @@ import (
 // defaultMetricsNamespace is where Prometheus is expected.
 const defaultMetricsNamespace = "monitoring"
 
-// managerLabels must match the operator's pod labels in config/install.
+// managerLabels select the operator's pods. They must match the operator's pod labels in
+// config/install.
 var managerLabels = labels.Set{labelName: "relayfleet", labelComponent: "manager"}
 
 // NetworkPolicy admits the operator to the report port and the monitoring namespace to the metrics

@@ -11,7 +11,8 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// PodMonitorKind is used unstructured, to avoid a dependency on the Prometheus operator's modules.
+// PodMonitorKind identifies the kind PodMonitor. It is used unstructured, to avoid a dependency on
+// the Prometheus operator's modules.
 var PodMonitorKind = schema.GroupVersionKind{Group: "monitoring.coreos.com", Version: "v1", Kind: "PodMonitor"}
 
 // PodMonitor lets the Prometheus operator find the relays' metrics.

@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// ProvisionContainer is also the command, and the component of its pod.
+	// ProvisionContainer is the name of the provisioning Job's container. It is also its subcommand
+	// and the pod's component label.
 	ProvisionContainer = "provision"
 
 	ownerVolume    = "owner"
@@ -48,7 +49,8 @@ func ProvisionInputs(spec *v1alpha1.OutboxRelaySpec) (inputs []any) {
 	return inputs
 }
 
-// ProvisionJob runs once, because the operator decides when to try again.
+// ProvisionJob returns the Job that creates the table and the topic. It runs once, because the
+// operator decides when to try again.
 func ProvisionJob(relay *v1alpha1.OutboxRelay, fleet Fleet) *applybatchv1.JobApplyConfiguration {
 	return applybatchv1.Job(ProvisionName(relay), relay.Namespace).
 		WithLabels(withCommonLabels(relay, childLabels(relay))).
@@ -69,7 +71,9 @@ func provisionPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpec
 		removeVolume(spec, databaseVolume)
 	}
 	if topic := relay.Spec.Provision.Topic; topic != nil {
-		spec.Containers[0].WithArgs("--create-topic", fmt.Sprint("--partitions=", topic.Partitions), fmt.Sprint("--replication-factor=", topic.ReplicationFactor))
+		spec.Containers[0].WithArgs("--create-topic",
+			fmt.Sprint("--partitions=", topic.Partitions),
+			fmt.Sprint("--replication-factor=", topic.ReplicationFactor))
 	} else {
 		removeVolume(spec, kafkaVolume)
 	}
@@ -84,6 +88,7 @@ func addTableProvision(spec *applycorev1.PodSpecApplyConfiguration, table *v1alp
 	if table.OwnerURIFrom != nil {
 		c.WithArgs("--owner-uri-file=" + ownerDirectory + "/" + uriFile)
 		c.WithVolumeMounts(applycorev1.VolumeMount().WithName(ownerVolume).WithMountPath(ownerDirectory).WithReadOnly(true))
-		spec.WithVolumes(applycorev1.Volume().WithName(ownerVolume).WithProjected(projectedVolume(secretSourceFile(table.OwnerURIFrom, uriFile))))
+		files := projectedVolume(secretSourceFile(table.OwnerURIFrom, uriFile))
+		spec.WithVolumes(applycorev1.Volume().WithName(ownerVolume).WithProjected(files))
 	}
 }

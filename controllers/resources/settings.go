@@ -79,13 +79,14 @@ func ConfigMap(relay *v1alpha1.OutboxRelay, s Settings) *applycorev1.ConfigMapAp
 		WithData(map[string]string{SettingsKey: string(s.Content)})
 }
 
-// settingsOf copies every field whose JSON path is the same in the spec and in the settings file.
-// Only the table's name and the references to Secrets and ConfigMaps differ.
+// settingsOf converts the spec into relay settings. It copies every field whose JSON path is the
+// same in the spec and in the settings file. Only the table's name and the references to Secrets
+// and ConfigMaps differ.
 func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
 	spec := relay.Spec
-	spec.Table = ""                           // It is a string here and an object there.
+	spec.Table = ""                           // It is a string in the spec, but an object in the settings.
 	spec.Pod = v1alpha1.PodOverrides{}        // It is large and holds no settings.
-	spec.Destination = v1alpha1.Destination{} // destinationVariable has it.
+	spec.Destination = v1alpha1.Destination{} // Relays get it from an environment variable.
 	data, err := json.Marshal(spec)
 	if err == nil {
 		err = json.Unmarshal(data, &s)
@@ -99,7 +100,7 @@ func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
 		s.WakeUp.Mode = "" // It is the default, and a relay image that predates the value would refuse it.
 	}
 	if s.Delivery == settings.AtLeastOnce {
-		s.Delivery = "" // Likewise. Such an image must refuse ExactlyOnce.
+		s.Delivery = "" // This default is omitted too, so that an older image refuses only ExactlyOnce.
 	}
 	setDatabaseFiles(&s.Database, spec.Database)
 	setKafkaFiles(&s.Kafka, spec.Kafka)
@@ -134,7 +135,8 @@ func RequiredSubjects(spec *v1alpha1.OutboxRelaySpec) []string {
 	return s.SchemaRegistry.RequiredSubjects(spec.EffectiveTopic(), s.Encoding)
 }
 
-// LacksPin is true if the relays frame encoded Avro with whichever version is the latest.
+// LacksPin reports whether the relays label already encoded Avro payloads with the latest schema
+// version, because the spec pins none.
 func LacksPin(spec *v1alpha1.OutboxRelaySpec) bool {
 	s, err := settingsOf(&v1alpha1.OutboxRelay{Spec: *spec})
 	return err == nil && s.SchemaRegistry != nil && s.SchemaRegistry.LacksPin(spec.EffectiveTopic())
@@ -148,7 +150,9 @@ func setHeaderFiles(directory string, to []settings.HTTPHeader, from []v1alpha1.
 	}
 }
 
-func setHTTPFiles(directory string, t *settings.HTTPTLS, a *settings.HTTPAuthentication, tls *v1alpha1.HTTPTLS, login *v1alpha1.HTTPAuthentication) {
+func setHTTPFiles(
+	directory string, t *settings.HTTPTLS, a *settings.HTTPAuthentication, tls *v1alpha1.HTTPTLS, login *v1alpha1.HTTPAuthentication,
+) {
 	if tls != nil {
 		var files settings.TLS
 		setTLSFiles(&files, directory, tls.CAFrom, tls.ClientCertificateFrom)

@@ -10,13 +10,14 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// credentialVolume is mounted as a directory of its name.
+// credentialVolume holds the credential files of one dependency. It is mounted in a directory named
+// after the volume.
 type credentialVolume struct {
 	name  string
 	files *applycorev1.ProjectedVolumeSourceApplyConfiguration
 }
 
-// credentialVolumes are those that have files.
+// credentialVolumes returns a volume for each dependency that has credential files.
 func credentialVolumes(spec *v1alpha1.OutboxRelaySpec) []credentialVolume {
 	all := []credentialVolume{{databaseVolume, databaseFiles(spec.Database)}, {kafkaVolume, kafkaFiles(spec.Kafka)}}
 	if r := spec.SchemaRegistry; r != nil {
@@ -49,28 +50,34 @@ func mounts(relay *v1alpha1.OutboxRelay) []*applycorev1.VolumeMountApplyConfigur
 	return all
 }
 
-// databaseFiles projects only the named keys. Sources are optional, so a relay can start and report
-// a missing one. The volume is mounted as a directory, because subPath mounts are not updated.
+// databaseFiles returns the volume with the database's credentials. It projects only the named
+// keys. Sources are optional, so a relay can start and report a missing one. The volume is mounted
+// as a directory, because subPath mounts are not updated.
 func databaseFiles(database v1alpha1.Database) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
 	var uri *v1alpha1.SecretSource
 	if database.Host == "" {
 		uri = &database.URIFrom
 	}
 	return projectedVolume(append(identityFiles(database.Identity),
-		secretSourceFile(uri, uriFile), secretSourceFile(database.UsernameFrom, usernameFile), secretSourceFile(database.PasswordFrom, passwordFile),
+		secretSourceFile(uri, uriFile),
+		secretSourceFile(database.UsernameFrom, usernameFile),
+		secretSourceFile(database.PasswordFrom, passwordFile),
 		certificates(database.TLS.CAFrom, caFile),
 		clientCertificate(database.TLS.ClientCertificateFrom),
 	)...)
 }
 
-// kafkaFiles is like databaseFiles.
+// kafkaFiles returns the volume with the broker's credentials, built as in databaseFiles.
 func kafkaFiles(kafka v1alpha1.Kafka) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
 	var all []*applycorev1.VolumeProjectionApplyConfiguration
 	if t := kafka.TLS; t != nil {
 		all = append(all, certificates(t.CAFrom, caFile), clientCertificate(t.ClientCertificateFrom))
 	}
 	if a := kafka.Authentication; a != nil {
-		all = append(all, secretSourceFile(a.UsernameFrom, usernameFile), secretSourceFile(a.PasswordFrom, passwordFile), secretSourceFile(a.TokenFrom, tokenFile))
+		all = append(all,
+			secretSourceFile(a.UsernameFrom, usernameFile),
+			secretSourceFile(a.PasswordFrom, passwordFile),
+			secretSourceFile(a.TokenFrom, tokenFile))
 		all = append(all, identityFiles(a.Identity)...)
 		if a.OAuth != nil {
 			all = append(all, secretSourceFile(&a.OAuth.ClientSecretFrom, clientSecretFile), certificates(a.OAuth.CAFrom, tokenCAFile))
@@ -79,13 +86,18 @@ func kafkaFiles(kafka v1alpha1.Kafka) *applycorev1.ProjectedVolumeSourceApplyCon
 	return projectedVolume(all...)
 }
 
-func httpFiles(t *v1alpha1.HTTPTLS, a *v1alpha1.HTTPAuthentication, headers []v1alpha1.HTTPHeader) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
+func httpFiles(
+	t *v1alpha1.HTTPTLS, a *v1alpha1.HTTPAuthentication, headers []v1alpha1.HTTPHeader,
+) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
 	var all []*applycorev1.VolumeProjectionApplyConfiguration
 	if t != nil {
 		all = append(all, certificates(t.CAFrom, caFile), clientCertificate(t.ClientCertificateFrom))
 	}
 	if a != nil {
-		all = append(all, secretSourceFile(a.UsernameFrom, usernameFile), secretSourceFile(a.PasswordFrom, passwordFile), secretSourceFile(a.TokenFrom, tokenFile))
+		all = append(all,
+			secretSourceFile(a.UsernameFrom, usernameFile),
+			secretSourceFile(a.PasswordFrom, passwordFile),
+			secretSourceFile(a.TokenFrom, tokenFile))
 	}
 	for _, h := range headers {
 		all = append(all, secretSourceFile(h.ValueFrom, headerFile(h)))

@@ -100,7 +100,8 @@ func (q *Queue) isComplete(ctx context.Context, now time.Time) bool {
 	if !q.mu.complete {
 		names, err := q.listFleets(ctx)
 		unknown := func(name types.NamespacedName) bool { _, known := q.mu.fleets[name]; return !known }
-		q.mu.complete = err == nil && !slices.ContainsFunc(names, unknown) || now.Sub(q.mu.since) > startupWait
+		areAllReported := err == nil && !slices.ContainsFunc(names, unknown)
+		q.mu.complete = areAllReported || now.Sub(q.mu.since) > startupWait
 	}
 	return q.mu.complete
 }
