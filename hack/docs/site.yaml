@@ -93,6 +93,10 @@ nav:
   - reference/messages.md
   - reference/schemas.md
   - reference/metrics.md
+  - reference/delivery.md
+  - reference/clients.md
+  - reference/database-load.md
+  - reference/security-limits.md
   - licences.md
 - Contribute:
   - contributing/architecture.md
