@@ -161,7 +161,9 @@ func logStart(log *slog.Logger, s settings.Settings) pipeline.Observer {
 func serveRefusal(ctx context.Context, f *relayFlags, err error) error {
 	data, readErr := os.ReadFile(f.source.config)
 	refused := settings.Refused(data)
-	if readErr != nil || refused.Fleet.UID == "" || len(refused.Keys) == 0 {
+	isStandalone := refused.Fleet.UID == ""
+	hasUnsupportedKeys := len(refused.Keys) > 0
+	if readErr != nil || isStandalone || !hasUnsupportedKeys {
 		return err
 	}
 	refusal := report.Report{

@@ -160,7 +160,8 @@ func (f *settingsFlags) checkRequired() error {
 	need(f.asOwner && f.databaseURL+f.uriFile == "", "database-url", "--uri-file: the login of the table's owner")
 	need(!f.asOwner && f.config+f.databaseURL == "", "database-url", file)
 	need(f.publishes && f.config+f.brokers == "", "brokers", file)
-	need(f.publishes && !f.hasOwnTopic && f.config+f.topic == "", "topic", file)
+	usesFleetTopic := f.publishes && !f.hasOwnTopic
+	need(usesFleetTopic && f.config == "" && f.topic == "", "topic", file)
 	return errors.Join(missing...)
 }
 

@@ -152,7 +152,9 @@ func (r *checkResult) noteChangedDefaults(manifest *unstructured.Unstructured, s
 	for path, fromFile := range defaulted {
 		fields := strings.Split("spec."+path, ".")
 		_, isWritten, _ := unstructured.NestedString(manifest.Object, fields...)
-		if current, _, _ := unstructured.NestedString(r.existing.Object, fields...); !isWritten && fromFile != "" && current != fromFile {
+		current, _, _ := unstructured.NestedString(r.existing.Object, fields...)
+		usesDefault := !isWritten && fromFile != ""
+		if usesDefault && current != fromFile {
 			r.notes = append(r.notes, fmt.Sprintf("the fleet has %s %s, and a new fleet from this file gets %s: "+
 				"write the value into the file", path, current, fromFile))
 		}

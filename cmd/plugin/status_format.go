@@ -29,7 +29,8 @@ func countFigure(count, limit *int64) string {
 	for i := len(text) - 3; i > 0; i -= 3 {
 		text = text[:i] + "," + text[i:]
 	}
-	if limit != nil && *limit > 0 && *count >= *limit {
+	hasReachedCountLimit := limit != nil && *limit > 0 && *count >= *limit
+	if hasReachedCountLimit {
 		text += "+"
 	}
 	return text

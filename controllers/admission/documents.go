@@ -74,6 +74,7 @@ func (d document) objects() (objects []map[string]any, err error) {
 		return nil, err
 	}
 	values := []any{value}
+	// A document with items and no spec is a list of objects, as kubectl get prints it.
 	if list, isMap := value.(map[string]any); isMap && list["items"] != nil && list["spec"] == nil {
 		values, _ = list["items"].([]any)
 	}

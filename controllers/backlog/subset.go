@@ -56,6 +56,7 @@ func isReady(pod *corev1.Pod) bool {
 }
 
 func (r relay) isUnhealthy() bool {
+	// The last poll has failed, or the last report shows a problem.
 	return r.failure != nil || (r.last != nil && !isHealthy(r.last.Report))
 }
 

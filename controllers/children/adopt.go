@@ -80,7 +80,8 @@ func (a *Applier) checkNotDeleted(ctx context.Context, owner client.Object) erro
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get %s: %w", resources.KindOf(owner), err)
 	}
-	if err != nil || current.UID != owner.GetUID() || current.DeletionTimestamp != nil {
+	isGoneOrRecreated := err != nil || current.UID != owner.GetUID()
+	if isGoneOrRecreated || current.DeletionTimestamp != nil {
 		return reconciling.Waiting(conditions.ReasonChildTerminating, "the resource is being deleted")
 	}
 	return nil

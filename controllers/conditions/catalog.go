@@ -301,8 +301,8 @@ var Catalog = []Condition{
 			refusedCredentials(ReasonRegistryCredentialsRefused),
 			{
 				ReasonVersionNotPinned, "True",
-				"Warning: with `avroInput: " +
-					"Binary`, registering a new version would make consumers misread events that were written with the old one.",
+				"Warning: with `avroInput: Binary`, registering a new version " +
+					"would make consumers misread events that were written with the old one.",
 				"[Pin the version](../guides/schema-registry.md#change-a-schema) that the application writes.",
 			},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},

@@ -41,7 +41,8 @@ func IsUnhealthy(c *metav1.Condition) bool {
 		return c.Status == metav1.ConditionTrue
 	}
 	return slices.ContainsFunc(Catalog, func(known Condition) bool {
-		return known.Name == c.Type && known.Healthy != "" && known.Healthy != c.Status
+		hasUnexpectedStatus := known.Healthy != "" && known.Healthy != c.Status
+		return known.Name == c.Type && hasUnexpectedStatus
 	})
 }
 
@@ -89,6 +90,7 @@ func bestAction(reason string, own, others []Reason) (action string) {
 		}
 	}
 	for _, r := range others {
+		// Use the first entry for this reason that has advice of its own, not just a link.
 		if r.Name == reason && r.Action != "" && !IsReference(r.Action) {
 			return r.Action
 		}

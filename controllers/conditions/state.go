@@ -151,7 +151,8 @@ func isEffect(status *v1alpha1.OutboxRelayStatus, c metav1.Condition) bool {
 		return isFalse(v1alpha1.ConditionBacklogWithinTarget) || isMostlyBlocked
 	case c.Type == v1alpha1.ConditionReady: // A fleet that publishes during a change is updating, not down.
 		change := meta.FindStatusCondition(all, v1alpha1.ConditionReconciling)
-		return IsUnhealthy(change) && change.Reason == c.Reason && meta.IsStatusConditionTrue(all, v1alpha1.ConditionAvailable)
+		isCausedByChange := IsUnhealthy(change) && change.Reason == c.Reason
+		return isCausedByChange && meta.IsStatusConditionTrue(all, v1alpha1.ConditionAvailable)
 	case c.Type == v1alpha1.ConditionAvailable, c.Reason == ReasonRolloutInProgress:
 		return isFalse(v1alpha1.ConditionReady) && meta.FindStatusCondition(all, v1alpha1.ConditionReady).Reason != c.Reason
 	case c.Type == v1alpha1.ConditionScalingActive:
@@ -169,8 +170,9 @@ func IsSampled(status *v1alpha1.OutboxRelayStatus) bool {
 		return false
 	}
 	return !slices.ContainsFunc(status.Conditions, func(c metav1.Condition) bool {
-		isOfTable := c.Type == v1alpha1.ConditionDatabaseReachable || c.Type == v1alpha1.ConditionSchemaValid
-		return isOfTable && c.Status == metav1.ConditionFalse && !status.Backlog.SampledAt.After(c.LastTransitionTime.Time)
+		isAboutTableAccess := c.Type == v1alpha1.ConditionDatabaseReachable || c.Type == v1alpha1.ConditionSchemaValid
+		hasNoSampleSince := !status.Backlog.SampledAt.After(c.LastTransitionTime.Time)
+		return isAboutTableAccess && c.Status == metav1.ConditionFalse && hasNoSampleSince
 	})
 }
 

@@ -55,8 +55,9 @@ func (u undecodableObjects) each(ctx context.Context, visit func(client.Object))
 	return nil
 }
 
-// check fails readiness while a resource cannot be decoded. It leaves the cause out, because probes
-// are served without authentication.
+// check fails /readyz/decoding while a resource cannot be decoded. The pod's readiness probe
+// excludes this check. The error leaves the cause out, because probes are served without
+// authentication.
 func (u undecodableObjects) check(request *http.Request) error {
 	var found []error
 	err := u.each(request.Context(), func(object client.Object) {

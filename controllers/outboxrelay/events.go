@@ -32,13 +32,14 @@ func (r *reconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1a
 		case needsAttention(now) && !isAlreadyReported:
 			recorded[now.Reason] = true
 			r.events.Eventf(relay, nil, corev1.EventTypeWarning, now.Reason, "Check", "%s", now.Message)
-		case now.Status == info.Healthy && !needsAttention(now) && needsAttention(was):
+		case now.Status == info.Healthy && !needsAttention(now) && needsAttention(was): // The problem has just cleared.
 			r.events.Eventf(relay, nil, corev1.EventTypeNormal, now.Reason, "Check", "%s: %s", info.Name, now.Message)
 		}
 	}
 	// The loop above may have recorded the same reason.
 	stalled := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionStalled)
-	if stalled != nil && !recorded[stalled.Reason] && !meta.IsStatusConditionTrue(before.Conditions, v1alpha1.ConditionStalled) {
+	wasStalled := meta.IsStatusConditionTrue(before.Conditions, v1alpha1.ConditionStalled)
+	if stalled != nil && !recorded[stalled.Reason] && !wasStalled {
 		r.events.Eventf(relay, nil, corev1.EventTypeWarning, stalled.Reason, "Reconcile", "%s", stalled.Message)
 	}
 	r.recordScaleEvent(relay, before, after)

@@ -52,7 +52,8 @@ func (r *reconciler) updateCommonMetadata(ctx context.Context, s *relayScope) er
 
 func (r *reconciler) updateMetadataOf(ctx context.Context, relay *v1alpha1.OutboxRelay, child client.Object) error {
 	owner := metav1.GetControllerOfNoCopy(child)
-	if owner == nil || (owner.UID != relay.UID && owner.Kind != "OutboxReplay") {
+	isOwnedByFleetOrReplay := owner != nil && (owner.UID == relay.UID || owner.Kind == "OutboxReplay")
+	if !isOwnedByFleetOrReplay {
 		return nil
 	}
 	labels, annotations := resources.WithCommonMetadata(relay, child)

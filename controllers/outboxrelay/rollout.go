@@ -29,6 +29,7 @@ func (s *relayScope) isRolloutStuck() bool {
 		return false
 	}
 	isStatusCurrent := d.Status.ObservedGeneration >= d.Generation
+	// A rollout whose pods the API server refuses to create does not count as stuck.
 	return isStatusCurrent && isStuck(d) && !arePodsRefused(d)
 }
 

@@ -119,7 +119,8 @@ func (r *reconciler) pollAfterReplay(ctx context.Context, e event.UpdateEvent, _
 	}
 	var relay v1alpha1.OutboxRelay
 	key := client.ObjectKey{Namespace: e.ObjectNew.GetNamespace(), Name: e.ObjectNew.(*v1alpha1.OutboxReplay).Spec.Relay.Name}
-	if isComplete(e.ObjectNew) && !isComplete(e.ObjectOld) && r.client.Get(ctx, key, &relay) == nil {
+	hasJustCompleted := isComplete(e.ObjectNew) && !isComplete(e.ObjectOld)
+	if hasJustCompleted && r.client.Get(ctx, key, &relay) == nil {
 		r.poller.PollAfterNextSample(relay.UID)
 	}
 }

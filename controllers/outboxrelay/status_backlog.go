@@ -107,6 +107,7 @@ func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	}
 	limitsOnlyBytes := limits.LimitBytes > 0 && limits.LimitRows == 0
 	hasCountingStopped := sample.Backlog.Cap > 0 && counted >= sample.Backlog.Cap
+	isRowCountUnknown := hasCountingStopped && sample.Backlog.EstimatedRows == 0
 	switch {
 	case !known, limitsOnlyBytes && b.TableBytes == nil:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has sampled the backlog recently")
@@ -121,7 +122,7 @@ func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionTrue, conditions.ReasonTableTooLarge, fmt.Sprintf(
 			"the table's size has exceeded spec.backlog.limitBytes (%d); this clears at 90%% of the limit. "+
 				"Once a backlog has drained, VACUUM (TRUNCATE) and REINDEX TABLE CONCURRENTLY give its space back", limits.LimitBytes))
-	case limits.LimitRows > 0 && hasCountingStopped && sample.Backlog.EstimatedRows == 0:
+	case limits.LimitRows > 0 && isRowCountUnknown:
 		set(metav1.ConditionUnknown, conditions.ReasonCountingStops, fmt.Sprintf(
 			"the relays stop counting at %d waiting rows, so spec.backlog.limitRows (%d) cannot be checked: lower it, or use limitBytes",
 			sample.Backlog.Cap, limits.LimitRows))

@@ -26,6 +26,7 @@ func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 		status.Topic = nil
 	}
 	now := int32(s.observation.Partitions(s.settings.Hash)) //nolint:gosec // It is clamped.
+	// There is nothing to record without a fixed topic, rendered settings and a reported count.
 	if name == "" || s.settings.Hash == "" || now == 0 {
 		return
 	}

@@ -8,7 +8,8 @@ import (
 
 // enforceSuspend honours spec.suspend even if an earlier step has failed.
 func (r *reconciler) enforceSuspend(ctx context.Context, s *relayScope) error {
-	if s.problem == nil || !s.relay.Spec.Suspend || s.deployment == nil {
+	hasStepFailed := s.problem != nil
+	if !hasStepFailed || !s.relay.Spec.Suspend || s.deployment == nil {
 		return nil
 	}
 	s.decision = scaling.Suspend()

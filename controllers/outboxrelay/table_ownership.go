@@ -121,6 +121,8 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
+// isProtectionInEffect reports whether the spec asks to protect the destination, and the relays can
+// do so: their version supports it, and they can record the destination in the database.
 func (s *relayScope) isProtectionInEffect() bool {
 	return s.relay.Spec.Destination.IsProtected() &&
 		!s.observation.IgnoresDestination() &&

@@ -79,8 +79,9 @@ func (s *relayScope) deploymentAnnotations() map[string]string {
 	return s.deployment.Annotations
 }
 
-// changedByUser reports whether the spec has changed since the Deployment was applied. It compares
-// spec hashes. For a Deployment without one, it compares generations.
+// changedByUser reports whether the part of the spec that affects pods has changed since the
+// Deployment was applied. It compares hashes of that part. For a Deployment without a hash, it
+// compares generations, so any change of the spec counts.
 func (s *relayScope) changedByUser(before, now string) bool {
 	if before == "" {
 		return s.relay.Status.ObservedGeneration != s.relay.Generation

@@ -167,7 +167,8 @@ func (r *reconciler) findRelay(ctx context.Context, s *replayScope) error {
 		return fmt.Errorf("get the relay: %w", err)
 	}
 	s.relayProblem = reconciling.Undecodable(&relay)
-	if err == nil && relay.DeletionTimestamp.IsZero() && s.relayProblem == nil {
+	isRelayUsable := err == nil && relay.DeletionTimestamp.IsZero() && s.relayProblem == nil
+	if isRelayUsable {
 		s.relay = &relay
 	}
 	return nil

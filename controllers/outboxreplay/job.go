@@ -71,11 +71,13 @@ func (r *reconciler) updateJob(ctx context.Context, s *replayScope) error {
 	failed, suspended := s.hasEnded(), isSuspended(s.job)
 	isOfAnotherSpec := s.job.Annotations[resources.AnnotationGeneration] != strconv.FormatInt(s.replay.Generation, 10)
 	hasStopped := suspended || failed
+	// A change of the spec resumes a stopped replay, unless the new spec suspends it.
 	if hasStopped && isOfAnotherSpec && !s.replay.Spec.Suspend {
 		return r.restartJob(ctx, s)
 	}
 	deadline, suspend := resources.ReplayDeadlineSeconds(s.replay), suspended || s.replay.Spec.Suspend
-	isUpToDate := suspended == suspend && s.job.Spec.ActiveDeadlineSeconds != nil && *s.job.Spec.ActiveDeadlineSeconds == deadline
+	hasWantedDeadline := s.job.Spec.ActiveDeadlineSeconds != nil && *s.job.Spec.ActiveDeadlineSeconds == deadline
+	isUpToDate := suspended == suspend && hasWantedDeadline
 	if failed || isUpToDate {
 		return nil
 	}
@@ -153,7 +155,9 @@ func (r *reconciler) refreshWaitingJob(ctx context.Context, s *replayScope) erro
 		return nil //nolint:nilerr // The OutboxRelay reports the error, and the Job keeps its settings.
 	}
 	_, template, err := r.wantedJob(s, rendered)
-	if current := s.job.Annotations[resources.AnnotationTemplate]; err != nil || current == "" || current == template {
+	current := s.job.Annotations[resources.AnnotationTemplate]
+	hasTemplateChanged := current != "" && current != template
+	if err != nil || !hasTemplateChanged {
 		return err
 	}
 	return r.restartJob(ctx, s)

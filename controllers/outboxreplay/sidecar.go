@@ -37,6 +37,8 @@ func (r *reconciler) findExit(ctx context.Context, s *replayScope) error {
 	return nil
 }
 
+// hasEnded reports whether the replay's container has exited or its Job has ended. A sidecar can
+// keep the Job running after the container's exit.
 func (s *replayScope) hasEnded() bool { return s.job != nil && (s.exit != nil || isEnded(s.job)) }
 
 func (s *replayScope) hasSucceeded() bool {

@@ -280,10 +280,11 @@ func (r *reconciler) recordEvents(replay *v1alpha1.OutboxReplay, before, after v
 		return
 	}
 	hasJustStarted := before.StartedAt == nil && after.StartedAt != nil
+	hasCompleted := now.Status == metav1.ConditionTrue
 	switch {
 	case meta.IsStatusConditionTrue(after.Conditions, v1alpha1.ConditionStalled):
 		r.events.Eventf(replay, nil, corev1.EventTypeWarning, now.Reason, "Replay", "%s", now.Message)
-	case now.Status == metav1.ConditionTrue || now.Reason == conditions.ReasonSuspended || hasJustStarted:
+	case hasCompleted || now.Reason == conditions.ReasonSuspended || hasJustStarted:
 		r.events.Eventf(replay, nil, corev1.EventTypeNormal, now.Reason, "Replay", "%s", now.Message)
 	}
 }

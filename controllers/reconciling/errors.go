@@ -93,8 +93,9 @@ func WriteStalled(
 	ctx context.Context, c client.Client, recorder events.EventRecorder,
 	object client.Object, current []metav1.Condition, problem *StalledError,
 ) error {
-	if was := meta.FindStatusCondition(current, v1alpha1.ConditionStalled); was != nil &&
-		was.Message == problem.Message && was.ObservedGeneration == object.GetGeneration() {
+	was := meta.FindStatusCondition(current, v1alpha1.ConditionStalled)
+	isAlreadyWritten := was != nil && was.Message == problem.Message && was.ObservedGeneration == object.GetGeneration()
+	if isAlreadyWritten {
 		return nil
 	}
 	// The event comes first: the API server refuses the status if a rule of the CRD cannot read the

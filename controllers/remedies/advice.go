@@ -91,7 +91,10 @@ func cleartextPasswordWithoutTLS(spec *v1alpha1.OutboxRelaySpec, _ []string) str
 func databaseTLSFailed(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 	text := "the database's certificate is not accepted, or the server does not offer TLS: check spec.database.tls and " +
 		cmp.Or(certificateObject(spec.Database.TLS.CAFrom), "name its CA in spec.database.tls.caFrom")
-	if mode := spec.Database.TLS.Mode; spec.Database.Host == "" && mode != "" && mode != v1alpha1.TLSVerifyFull {
+	mode := spec.Database.TLS.Mode
+	usesURI := spec.Database.Host == ""
+	isWeakerMode := mode != "" && mode != v1alpha1.TLSVerifyFull
+	if usesURI && isWeakerMode {
 		text += "; a stricter sslmode in the URI overrides mode " + string(mode)
 	}
 	return text

@@ -29,6 +29,9 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 		row := d.Row(f.Code)
 		return Remedy{row.Reason, row.Recovery, Message(row, spec, f.Details)}
 	}
+	isOutboxMissing := f.Code == problem.TableMissing && !slices.Contains(f.Details, problem.DetailCrashes)
+	// DatabaseFailed is the catch-all for failed statements, not for failed connections.
+	isConnectionProblem := problem.Database.Has(f.Code) && f.Code != problem.DatabaseFailed
 	switch {
 	case f.Step == report.StepSameDatabase:
 		return failed(problem.NeedsUser,
@@ -46,12 +49,13 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 		return asForRelays(problem.Broker)
 	case f.Step == report.StepTable && f.Code == problem.StatusUnmapped:
 		return Remedy{conditions.ReasonExistingRows, problem.NeedsUser, existingRows(spec)}
-	case f.Step == report.StepTable && f.Code == problem.TableMissing && !slices.Contains(f.Details, problem.DetailCrashes):
+	case f.Step == report.StepTable && isOutboxMissing:
 		return failed(problem.NeedsUser, "table "+TableName(spec)+" cannot be created: "+whyNotCreated(f.Details)+seeJobLog)
 	case f.Step != report.StepDatabase && f.Code == problem.PermissionDenied:
 		return failed(problem.Misconfigured, fmt.Sprintf("the database user is not allowed to create or alter table %s, "+
 			"or to grant access to it: give the owner's login in spec.provision.table.ownerURIFrom%s", TableName(spec), seeJobLog))
-	case f.Step != report.StepDatabase && problem.Database.Has(f.Code) && f.Code != problem.DatabaseFailed:
+	case f.Step != report.StepDatabase && isConnectionProblem:
+		// StepDatabase uses the relays' login. Later steps connect as the table's owner.
 		return ownerLoginRemedy(problem.Database.Row(f.Code), spec, f.Details)
 	case f.Step == report.StepDatabase && problem.Database.Has(f.Code):
 		return asForRelays(problem.Database)

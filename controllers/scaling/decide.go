@@ -103,12 +103,14 @@ func Decide(now time.Time, policy Policy, sample Sample, history History) Decisi
 
 func (in input) sizeForLoad() int32 {
 	age := Point{Age: in.sample.Backlog.age()}
+	hasSurplusRelays := in.required < in.current && in.current > in.policy.MinReplicas
+	isBacklogAgeLow := in.policy.low(age)
 	switch {
 	case in.reverts():
 		return in.history.RevertTo
 	case in.required > in.current && in.backlogNeedsMoreRelays():
 		return min(in.required, in.largestStep())
-	case in.required < in.current && in.current > in.policy.MinReplicas && in.policy.low(age):
+	case hasSurplusRelays && isBacklogAgeLow:
 		return max(stepDown(in.current), in.required)
 	default:
 		return in.current
@@ -126,7 +128,9 @@ func (in input) backlogNeedsMoreRelays() bool {
 // CatchUp. Once the fleet has grown for this backlog, it is the shorter plannedDrain, so that the
 // fleet goes on to the planned size.
 func (in input) allowedDrain() time.Duration {
-	if h := in.history; h.hasScaledForBacklog() && !h.wasScaledDown() && in.current < in.policy.maxSize() {
+	h := in.history
+	hasGrownForBacklog := h.hasScaledForBacklog() && !h.wasScaledDown()
+	if hasGrownForBacklog && in.current < in.policy.maxSize() {
 		return in.policy.plannedDrain()
 	}
 	return in.policy.CatchUp
@@ -173,7 +177,8 @@ func (in input) willExceedTarget() bool {
 	age := in.sample.Backlog.age()
 	hasReliableRates := in.history.PerRelay != 0 && l.known && !l.mayBeBurst
 	matchesArrivals := l.arrivals*100 <= l.published*(100+tolerancePercent)
-	if !hasReliableRates || matchesArrivals || age <= target/4 {
+	isTooEarlyToPredict := age <= target/4
+	if !hasReliableRates || matchesArrivals || isTooEarlyToPredict {
 		return false
 	}
 	ahead := in.history.StartUp

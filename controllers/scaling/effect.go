@@ -22,7 +22,7 @@ const (
 	clearEffectPercent = 50
 	// noisePercent is the rise in throughput below which a gain may be only noise. A higher value
 	// keeps fewer useless relays, but holds more real gains to the stricter smallStepPercent. Both
-	// were introduced together with the ±15% noise in the simulator's random histories.
+	// values allow for the ±15% noise in the simulator's random histories.
 	noisePercent = 30
 	// smallStepPercent is the share of the expected gain that a step must achieve if its gain is below
 	// noisePercent. A higher value rejects more noise, but also more small steps that helped.
@@ -151,7 +151,9 @@ func (h History) hasShifted(sample Sample) bool {
 func (h History) throughput(sample Sample) (rate float64, isKnown bool) {
 	b := sample.Backlog
 	rate = b.throughput()
-	if !h.ratesAreStable(b.At) && b.wasBusy() && sample.Ready != nil { // Fewer relays may have worked for a part of the window.
+	// If some relays were not ready for the whole rate window, the measured rate is too low.
+	// Estimate it from one busy relay's rate and the number that are ready now.
+	if !h.ratesAreStable(b.At) && b.wasBusy() && sample.Ready != nil {
 		rate = max(rate, b.Busy.perRelay()*float64(min(*sample.Ready, sample.Current)))
 	}
 	if b.Busy == nil {
@@ -230,11 +232,13 @@ func (h History) endEvaluation() History {
 
 // effectPercent returns the throughput that the larger size of the last change gains over the
 // smaller one, in percent of the expected gain. At 100, each added relay publishes as much as an
-// old one. It is 0 if the samples prove no gain.
+// old one. It is 0 unless the samples prove a gain.
 func (h History) effectPercent(policy Policy, sample Sample) float64 {
 	best := max(h.Measured.Best, sample.Backlog.throughput())
 	_, isKnown := h.throughput(sample)
+	// A fleet shows its maximum throughput after a whole rate window at full speed.
 	isMaximumMeasured := isKnown && policy.isSaturated(sample) && h.Measured.For >= rateWindow
+	areAddedRelaysWorking := sample.Ready != nil && *sample.Ready-sample.Spares > h.From
 	var ratio float64
 	switch {
 	case h.wasScaledDown() && isMaximumMeasured:
@@ -242,7 +246,7 @@ func (h History) effectPercent(policy Policy, sample Sample) float64 {
 		if h.hasRecurringOutages(sample.Backlog.At) && !h.BaselineHasOutages {
 			ratio *= outageThroughputShare
 		}
-	case !h.wasScaledDown() && sample.Ready != nil && *sample.Ready-sample.Spares > h.From:
+	case !h.wasScaledDown() && areAddedRelaysWorking:
 		if h.BaselineHasOutages { // The outages may have ended.
 			best = max(h.Measured.BestBeforeOutage, best*outageThroughputShare)
 		}

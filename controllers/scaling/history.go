@@ -206,13 +206,17 @@ func (h History) isLongBehind(now time.Time) bool {
 // hasScaledForBacklog reports whether a running fleet has changed its size since the present
 // backlog began.
 func (h History) hasScaledForBacklog() bool {
-	return h.From > 0 && !h.BehindSince.IsZero() && h.LastScale.After(h.BehindSince)
+	wasRunning := h.From > 0
+	isBehind := !h.BehindSince.IsZero()
+	return wasRunning && isBehind && h.LastScale.After(h.BehindSince)
 }
 
 // learnCapacity updates PerRelay from a sample in which the relays work on a backlog. A higher rate
 // is accepted at once, and a lower one only if mayLowerCapacity allows it.
 func (h History) learnCapacity(now time.Time, policy Policy, sample Sample, seen load) History {
 	b := sample.Backlog
+	// A sample shows the capacity only if its rate is known, no limit slows the relays, and they
+	// have a backlog to work on.
 	if _, isKnown := h.throughput(sample); !isKnown || sample.isLimited() || !policy.hasBacklog(b, seen) {
 		return h
 	}
@@ -259,11 +263,13 @@ func (h History) forgetLowCapacity(now time.Time, policy Policy, sample Sample) 
 	if calm >= rateWindow && h.ratesAreStable(now) {
 		h.WithEase = max(h.WithEase, sample.Backlog.published()/float64(*sample.Ready-sample.Spares))
 	}
-	keepsSize := sample.Current > policy.MinReplicas && h.Points[len(h.Points)-1].Required >= sample.Current
+	preventsScaleDown := sample.Current > policy.MinReplicas && h.Points[len(h.Points)-1].Required >= sample.Current
+	isCalmEnoughToShrink := calm >= policy.ScaleDownWindow
+	hasLongBeenTooLow := now.Sub(h.PlausibleAt) >= slowTime
 	switch {
 	case h.PerRelay == 0 || h.PerRelay >= h.WithEase:
 		h.PlausibleAt = now
-	case keepsSize && calm >= policy.ScaleDownWindow && now.Sub(h.PlausibleAt) >= slowTime:
+	case preventsScaleDown && isCalmEnoughToShrink && hasLongBeenTooLow:
 		h.PerRelay, h.WithEase = 0, 0
 	}
 	return h

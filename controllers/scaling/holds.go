@@ -105,12 +105,15 @@ func databaseSaturated(in input) (verdict, bool) {
 
 func scaleUpBlocked(in input) (verdict, bool) {
 	left := in.history.BlockedUntil.Sub(in.now)
-	applies := in.grows() && left > 0 && in.policy.Ineffective != Ignore
+	blocksIneffectiveScaleUps := in.policy.Ineffective != Ignore
+	applies := in.grows() && left > 0 && blocksIneffectiveScaleUps
 	return in.hold(ScaleUpIneffective,
 		"the last scale-up was ineffective, so scale-ups are blocked for another %.0f min: the size stays %d",
 		math.Ceil(left.Minutes()), in.current), applies
 }
 
+// keyParallelism holds a scale-up if ordering limits the parallelism, and the fleet already has a
+// relay for each key or shard with waiting events.
 func keyParallelism(in input) (verdict, bool) {
 	keys, limited := in.keys()
 	if !limited || !in.grows() || keys > in.current {
@@ -174,7 +177,8 @@ func stabilizing(in input) (verdict, bool) {
 // effectUnknown holds a scale-up until the previous one has its verdict, and until there is a
 // baseline to judge it by.
 func effectUnknown(in input) (verdict, bool) {
-	if !in.grows() || in.policy.Ineffective == Ignore || in.current >= in.policy.maxSize() {
+	ignoresEffect := in.policy.Ineffective == Ignore
+	if !in.grows() || ignoresEffect || in.current >= in.policy.maxSize() {
 		return verdict{}, false
 	}
 	if in.history.BaselineRate > 0 && !in.history.wasScaledDown() {

@@ -40,7 +40,10 @@ func loadOf(b *Backlog, h History) load {
 	if uncounted := arrivalsByGrowth(minute, l); uncounted > 0 {
 		l.arrivals, l.recentArrivals = max(l.arrivals, uncounted), uncounted
 	}
-	if b.Capped && b.Estimated == 0 && b.Blocked == 0 { // A short history underestimates the backlog, so estimate from the age too.
+	// If the relay has stopped counting and gives no estimate, a short history underestimates the
+	// backlog. Estimate it from its age too, unless some of the rows are blocked.
+	isSizeUnknown := b.Capped && b.Estimated == 0
+	if isSizeUnknown && b.Blocked == 0 {
 		// After a burst few rows arrive, and only the throughput shows how large it must have been.
 		l.waiting = max(l.waiting, max(l.recentArrivals, l.throughput)*b.age().Seconds())
 	}
@@ -140,6 +143,8 @@ func (b *Backlog) waiting(policy Policy, before Count) float64 {
 	counted := float64(max(0, b.Eligible))
 	passed := b.At.Sub(before.At)
 	hasCounters := b.PublishedPerMinute != nil && b.Inserted != nil && before.Inserted != nil
+	// Extrapolating needs the counters and a recent count. It also needs a backlog without blocked
+	// rows, because their inserts would count as work for the relays.
 	if !hasCounters || b.Blocked > 0 || passed > policy.MaxSampleAge {
 		return counted
 	}
@@ -159,6 +164,7 @@ func (p Policy) plannedDrain() time.Duration { return p.CatchUp / 3 }
 // capacity is what one relay can publish. In a lasting backlog that may be less than the fleet has
 // learned.
 func (h History) capacity(now time.Time, policy Policy, sample Sample) float64 {
+	// If all relays work at full speed on a lasting backlog, their present rate is their limit.
 	if rate, _ := h.throughput(sample); policy.isSaturated(sample) && sample.Spares == 0 && h.isLongBehind(now) {
 		return min(h.PerRelay, rate/float64(sample.Current))
 	}

@@ -195,6 +195,7 @@ func SummarizeReplay(replay *v1alpha1.OutboxReplay) ReplaySummary {
 		s.Next = plainText(conditions.ReplayAction(ready.Reason))
 	}
 	operatorMisreadsSpec := func() bool { return status.Request != "" && status.Request != resources.ReplayRequest(replay) }
+	// An operator that predates selection.until ignores it, and so derives a different request.
 	if s.Stalled && !spec.Selection.Until.IsZero() && operatorMisreadsSpec() {
 		s.Next = "The operator is too old to select by topic or by a range of time. Upgrade the operator."
 	}
