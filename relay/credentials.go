@@ -50,6 +50,8 @@ func (r *Relay) followCredentials(of report.Credentials, diagnoseAs pipeline.Dep
 			if err := refresh(ctx); err != nil {
 				cause = Diagnose(diagnoseAs, err)
 			}
+			// Only a changed result is reported. A shutdown or an outage of the token service says
+			// nothing about the credentials.
 			if ctx.Err() == nil && !isTokenServiceDown(cause) && !cause.Same(last) {
 				last = cause
 				r.observe(pipeline.CredentialsChecked{Of: of, Cause: cause})

@@ -116,6 +116,8 @@ const (
 func (r *Relay) watchBroker(ctx context.Context) {
 	for job.Sleep(ctx, watchBrokerEvery) == nil {
 		r.hasSent.Store(false)
+		// A broker that counts as available but fails the request is asked again after a pause. In
+		// every other case, and on shutdown, this round is over.
 		if !r.BrokerAvailable() || r.askBroker(ctx) == nil || job.Sleep(ctx, askAgainAfter) != nil {
 			continue
 		}

@@ -14,6 +14,8 @@ import (
 // subject for the keys of their topic. The warning joins the findings of the schema check, which
 // reach the log and the resource's status.
 func (r *Relay) watchKeySubjects(ctx context.Context) {
+	// There is nothing to warn of without a registry, if keys have an encoding, or if there are no
+	// keys.
 	if r.registry == nil || r.settings.Encoding.Key != "" || r.settings.TableMapping().Key == "" {
 		return
 	}

@@ -131,6 +131,7 @@ func applyAndRecordCreated(
 	if !existed {
 		created.Table, _ = outbox.Exists(ctx, db, outbox.Table(s.Table)) // The log has the statements in any case.
 	} else if err == nil && addsSomething && !created.Table {
+		// The table was extended, and it is not one that an earlier attempt has just created.
 		created.Additions = true
 	}
 	return err

@@ -36,7 +36,8 @@ func OpenFailed(s settings.Settings) (store *sqlstore.Table, closeAll func(), er
 // OpenReplay prepares one run of a replay. It does not connect yet.
 func OpenReplay(s settings.Settings, r settings.Replay, onRetry func(error)) (run *replay.Run, closeAll func(), err error) {
 	timeout := searchTimeout
-	if r.Republish || r.MarkFailed || r.Selection.EffectiveLimit() > manyRows {
+	maySearchManyRows := r.Republish || r.MarkFailed || r.Selection.EffectiveLimit() > manyRows
+	if maySearchManyRows {
 		timeout = longSearchTimeout
 	}
 	store, db, err := openRows(s, timeout)

@@ -148,6 +148,7 @@ func (r *Relay) stopIfClustersDiffer(ctx context.Context) {
 	if !r.BrokerAvailable() {
 		return // The circuit breaker's health check does the same.
 	}
+	// The error trips the circuit breaker only if the brokers report different cluster ids.
 	if err := r.learnCluster(ctx); err != nil && ctx.Err() == nil && r.kafkaCluster.Snapshot().IsDisputed {
 		r.BrokerFailed(err)
 	}

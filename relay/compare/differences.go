@@ -142,7 +142,8 @@ func (c *comparison) valuesByName(headers []event.Header) map[string][][]byte {
 	values := map[string][][]byte{}
 	for _, h := range headers {
 		isGeneration := h.Key == publish.GenerationHeader && c.Settings.Mapping.Preset != settings.PresetDebezium
-		if h.Value != nil && !isGeneration && !strings.HasPrefix(h.Key, "__debezium.context.") {
+		isAboutConnector := strings.HasPrefix(h.Key, "__debezium.context.")
+		if h.Value != nil && !isGeneration && !isAboutConnector {
 			values[h.Key] = append(values[h.Key], h.Value)
 		}
 	}

@@ -96,6 +96,7 @@ var (
 func (t connectType) defaultOf(expression string) (value string, has bool) {
 	switch quoted := sqlString.FindStringSubmatch(expression); {
 	case expression == "" || t.kind == "bytes" || strings.HasPrefix(expression, "NULL::"):
+		// The column has no default, a binary one or NULL, so the schema states none.
 		return "", false
 	case functionCall.MatchString(expression):
 		return t.computedDefault, true

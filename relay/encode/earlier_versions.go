@@ -29,7 +29,9 @@ func (f *framer) mayBeOfEarlierVersion(misfit error) bool {
 // request. It does nothing unless the latest version and the list of versions are recent.
 func (f *framer) tryRecentEarlierVersions(e *event.Event, latest *lookup, recordName string) (isFramed bool) {
 	notBefore := f.began.Add(-recentFor)
-	if recent, _ := f.registry.Cached(latest.key, notBefore); recent == nil || recent.ID != latest.schema.ID || !recent.AllowsEarlier {
+	recent, _ := f.registry.Cached(latest.key, notBefore)
+	isStillLatest := recent != nil && recent.ID == latest.schema.ID
+	if !isStillLatest || !recent.AllowsEarlier {
 		return false
 	}
 	isFramed, _ = f.frameWithEarlierVersion(e, latest, recordName, f.registry.Cached, notBefore)
@@ -72,6 +74,7 @@ func (f *framer) frameWithEarlierVersion(
 		case failure != nil && errors.Is(failure.Err, registry.ErrRules):
 			return false, nil // The payload may be one that this version would encrypt.
 		case failure != nil && failure.Code == problem.SchemaUnusable && !failure.MayBeHidden:
+			// This version is unusable, and no missing permission explains that. Try the next one.
 		case schema == nil:
 			return false, failure
 		case schema.ContentType == latest.schema.ContentType && f.tryEncode(e, schema, recordName) == nil:

@@ -76,6 +76,7 @@ func (f *framer) frame(ctx context.Context, e *event.Event, recordName string) *
 	id, looksFramed := registry.FramedID(e.Payload)
 	switch {
 	case !looksFramed && f.settings.CloudEvents != nil && structuredContentType(e) != "":
+		// The payload has no schema id, and its content type says that it is a whole CloudEvent.
 		return f.leaveUnframed(ctx, e, recordName)
 	case !looksFramed:
 		return f.encode(ctx, e, recordName)
@@ -143,7 +144,8 @@ func (f *framer) waitIfHidden(ctx context.Context, e *event.Event, recordName st
 		}
 	}
 	// The id may be that of another subject, so the retries leave time for a grant.
-	if unknownID.IsForbidden || (unknownID.MayBeHidden && noSubject != nil) {
+	mayLackPermission := unknownID.IsForbidden || (unknownID.MayBeHidden && noSubject != nil)
+	if mayLackPermission {
 		return &event.Outcome{
 			Kind:   event.RetriableError,
 			Reason: unknownID.Err.Error() + ": its id is unknown, or this login may not read its subject",
@@ -179,7 +181,10 @@ func (f *framer) encode(ctx context.Context, e *event.Event, recordName string) 
 		return refusal
 	}
 	err := f.tryEncode(e, found.schema, recordName)
-	if err != nil && !found.isFresh && !limit.IsExceeded(err) {
+	// The cached schema may be out of date, but no other version helps a payload that exceeds a
+	// limit.
+	mayFitOtherVersion := err != nil && !found.isFresh && !limit.IsExceeded(err)
+	if mayFitOtherVersion {
 		if f.mayBeOfEarlierVersion(err) && f.tryRecentEarlierVersions(e, found, recordName) {
 			return nil
 		}

@@ -29,6 +29,7 @@ func addTraceContext(e *event.Event, column string) {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		// Only tracing headers are copied, and they never replace a header of the event.
 		if fields[name] != "" && propagationHeader.MatchString(name) && len(e.HeaderValue(name)) == 0 {
 			setHeader(e, name, fields[name])
 		}

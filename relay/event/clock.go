@@ -66,7 +66,10 @@ func (d *Deadline) Passed() bool {
 
 func (d *Deadline) passed() bool {
 	now := time.Now()
-	return d.expired || !now.Before(d.at) || !now.Round(0).Before(d.at.Round(0))
+	// The monotonic clock can stop while the machine is suspended, and the wall clock can be set
+	// back, so either one may end the deadline. Round(0) drops the monotonic reading.
+	hasPassedOnEitherClock := !now.Before(d.at) || !now.Round(0).Before(d.at.Round(0))
+	return d.expired || hasPassedOnEitherClock
 }
 
 // Context ends when the deadline passes, with the cause

@@ -181,7 +181,8 @@ type Outcome struct {
 	// RetryAfter is set for a RetriableError that an outage of the event's topic or schema has caused.
 	// It costs no attempt.
 	RetryAfter time.Duration
-	// IsEarlier marks a Published event that was not sent again: only its settle was missing.
+	// IsEarlier marks a Published event that reached the broker in an earlier attempt. It was not
+	// sent again, and only had to be recorded as sent in the database.
 	IsEarlier bool
 	// MayBePublished marks a RetriableError of an event that was postponed while its outcome was
 	// unknown. Its retry may be a duplicate.

@@ -34,6 +34,8 @@ func newLatencyHistogram() latencyHistogram {
 func (h latencyHistogram) add(b event.Batch, outcomes []event.Outcome) {
 	sinceClaim := time.Since(b.AgedAt)
 	for i := range b.Events {
+		// An event counts only if its age is known and this batch has published it, not an earlier
+		// one.
 		if age := b.Events[i].Age; age > 0 && outcomes[i].Kind == event.Published && !outcomes[i].IsEarlier {
 			h.Observe((age + sinceClaim).Seconds())
 		}

@@ -350,6 +350,8 @@ func logResumption(log *slog.Logger) pipeline.Observer {
 			if n.IsNotPublishing() {
 				isStopped, hasPublished = true, false
 			}
+			// After a stop, publishing counts as resumed only once the audit passes and an event is
+			// sent.
 			if isStopped && isPassed && !hasPublished {
 				log.Info("audit passes again, but this relay has not published an event yet")
 			}

@@ -289,6 +289,8 @@ func (t *Tracker) refusedCredentials() (refused map[report.Credentials]report.He
 // run into the error.
 func copyOwnershipError(r *report.Report) {
 	isAboutOwnership := r.Table.Code == problem.OK || r.Table.Code == problem.Unchecked || problem.Ownership.Has(r.Table.Code)
+	// Only a database or schema error is copied, and only if neither entry has a problem of its
+	// own.
 	if isAboutOwnership || r.Database.Code != problem.OK || r.Schema.Code != problem.OK {
 		return
 	}

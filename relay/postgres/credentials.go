@@ -189,6 +189,8 @@ func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
 	if err != nil {
 		return secretProblem(err)
 	}
+	// VerifyCA checks no host name, so a Google token is safe only if the CA signs for one
+	// instance.
 	if c.Identity != nil && c.Identity.Google != nil && c.TLS.Mode == settings.TLSVerifyCA {
 		secret.RequireInstanceCA(shared)
 	}

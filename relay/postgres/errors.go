@@ -217,7 +217,9 @@ func (e explainedError) Unwrap() error { return e.cause }
 // raise any code with any text.
 func withExplanation(err error) error {
 	server, ok := errors.AsType[*pgconn.PgError](err)
-	if _, isExplained := errors.AsType[explainedError](err); !ok || isExplained || server.Where != "" {
+	_, isExplained := errors.AsType[explainedError](err)
+	// Only an error of the server itself is explained, and only once. Where is set inside a function.
+	if !ok || isExplained || server.Where != "" {
 		return err
 	}
 	if !slices.ContainsFunc(classesWithoutData, func(class string) bool { return strings.HasPrefix(server.Code, class) }) {

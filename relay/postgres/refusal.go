@@ -81,7 +81,8 @@ func (db *DB) acquireOrShare(ctx context.Context) (*pgxpool.Conn, error) {
 		var released <-chan struct{}
 		last := db.refusal.Load()
 		isBackingOff := last != nil && began.Before(last.retryAt)
-		if isBackingOff && began.Before(giveUpAt) && db.open.Load() > 0 {
+		waitsForOpenConnection := isBackingOff && began.Before(giveUpAt) && db.open.Load() > 0
+		if waitsForOpenConnection {
 			attempt, released = context.WithValue(ctx, openOnlyKey{}, true), db.turns.take(0)
 		}
 		conn, err := db.pool.Acquire(attempt)
@@ -126,7 +127,8 @@ func (db *DB) noteRefusal(err error, took time.Duration) bool {
 // would not notice that logins work again.
 func (db *DB) retestRefusedLogin(ctx context.Context) error {
 	last, use := db.refusal.Load(), db.rotation.InUse()
-	if last == nil || use == nil || !last.isAboutLogin() {
+	isLoginRefused := last != nil && use != nil && last.isAboutLogin()
+	if !isLoginRefused {
 		return nil
 	}
 	err := db.testConnection(ctx, use.config)

@@ -28,6 +28,8 @@ func (db *DB) Flush(ctx context.Context, conn *pgxpool.Conn, statements *pgx.Bat
 	withholdCancels(ctx, session)
 	defer allowCancels(session)
 	err := db.sendTransaction(ctx, conn, statements)
+	// If the connection closed after a long wait, the commit may be waiting for a synchronous
+	// standby.
 	if err != nil && session.IsClosed() && time.Since(began) >= standbyPatience {
 		return db.explainUnanswered(ctx, err)
 	}

@@ -117,7 +117,11 @@ func (c Config) readURI(uri string) (*pgx.ConnConfig, settings.TLSMode, error) {
 // part, and an @ in a password parameter can end the user part.
 func splitURI(uri string) (base string, parameters []parameter, err error) {
 	scheme, rest, _ := strings.Cut(uri, "://")
-	if end := strings.IndexAny(rest, "@/"); end >= 0 && rest[end] == '@' && !passwordParameter.MatchString(rest[:end]) {
+	// The user part ends at an @ before the first slash, as in "user:secret@host/db". In
+	// "host?password=a@b" that @ belongs to a parameter instead.
+	end := strings.IndexAny(rest, "@/")
+	hasUserPart := end >= 0 && rest[end] == '@' && !passwordParameter.MatchString(rest[:end])
+	if hasUserPart {
 		rest = rest[end+1:]
 	}
 	hasPostgresScheme := scheme == "postgres" || scheme == "postgresql"

@@ -75,6 +75,8 @@ func (c Config) parameterRemedy(p parameter, mode settings.TLSMode) string {
 	case "ssl":
 		return unless(p.value == "true" || p.value == "false", "write sslmode instead")
 	case "sslrootcert":
+		// Relays do not read a CA file that the URI names. That is harmless without TLS, with the
+		// system's CAs, or if the settings provide a CA.
 		return unless(mode == settings.TLSDisable || p.value == "system" || c.TLS.CAFile != "",
 			"provide the certificates in database.tls.caFrom (settings file: caFile), with mode VerifyCA or VerifyFull")
 	case "sslcert", "sslkey":

@@ -67,7 +67,8 @@ func (c Config) psqlPairs(parameters []parameter, password string) (pairs []stri
 		remedy := c.parameterRemedy(p, settings.TLSDisable)
 		choosesTLSMode := p.name == "sslmode" || (p.name == "ssl" && p.value == "true")
 		switch {
-		case p.name == "sslrootcert" && p.value != "system" && disablesTLS(parameters): // The driver would read the file nevertheless.
+		case p.name == "sslrootcert" && p.value != "system" && disablesTLS(parameters):
+			// The CA file is left out, because the driver would read it even though TLS is off.
 		case slices.Contains(psqlKeys, p.name):
 			pairs = append(pairs, p.raw)
 		case remedy != "":

@@ -26,7 +26,8 @@ var (
 			"unless its commit is [waiting for a standby](findings.md#a-missing-standby). " +
 			"Otherwise run [`relayfleet schema check`](../operations/troubleshooting.md#4-check-the-table), which prints the fix.",
 	})
-	// TableUnusable has no Action, because the condition takes the reason of its cause.
+	// TableUnusable has no Action of its own. The resource's status shows the underlying problem,
+	// such as an unreachable database, with that problem's advice.
 	TableUnusable = define("TableUnusable", Row{
 		Dependency: Publishing,
 		Message:    "the relays cannot use the table",

@@ -139,7 +139,8 @@ func (r *Run) Once(ctx context.Context) error {
 			return err
 		}
 	}
-	if !r.Replay.Discard && !r.Replay.Waiting && r.replayed() > 0 {
+	hasRequeuedEvents := !r.Replay.Discard && !r.Replay.Waiting && r.replayed() > 0
+	if hasRequeuedEvents {
 		r.followEvents(ctx)
 	}
 	r.recordEnd()
@@ -162,7 +163,8 @@ func (r *Run) replayPages(ctx context.Context, page []sqlstore.RowKey, left int6
 		if err != nil {
 			return err
 		}
-		if moved == 0 && len(page) > 0 && time.Since(movedAt) >= r.HeldFor {
+		isStuck := moved == 0 && len(page) > 0 && time.Since(movedAt) >= r.HeldFor
+		if isStuck {
 			return errors.New("selected rows cannot be changed: " +
 				"check whether a trigger cancels the change, or a transaction or a relay holds them")
 		}

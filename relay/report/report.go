@@ -306,7 +306,8 @@ func Encode(r Report) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode report: %w", err)
 	}
-	if len(data) > MaxBytes && r.Backlog != nil && len(r.Backlog.BlockedBy) > 0 { // `failed list` names them too.
+	// An oversized report drops blocking events one by one. `failed list` still shows them.
+	if len(data) > MaxBytes && r.Backlog != nil && len(r.Backlog.BlockedBy) > 0 {
 		r.Backlog = new(*r.Backlog)
 		r.Backlog.BlockedBy = r.Backlog.BlockedBy[:len(r.Backlog.BlockedBy)-1]
 		return Encode(r)

@@ -110,7 +110,8 @@ type planner struct {
 func (p *planner) planAll(ctx context.Context) error {
 	p.note(p.facts.PlacementNotes...)
 	payload := p.facts.Layout.Columns[p.facts.Mapping.Payload].Type
-	if p.changes.Payload != "" && payload != "" && payload != p.changes.Payload {
+	wantsOtherPayloadType := p.changes.Payload != "" && payload != "" && payload != p.changes.Payload
+	if wantsOtherPayloadType {
 		p.note("the table exists, so its payload stays " + payload)
 	}
 	if err := p.planFixes(ctx); err != nil {
@@ -192,6 +193,8 @@ func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string
 	if err := p.noteRows(ctx, choice); err != nil {
 		return nil, err
 	}
+	// An unmapped column could mark rows as published. The first apply that changes such a table
+	// records that it has checked them.
 	needsCheckRecorded := hasFixes && f.Adoption.State == "" && len(f.UnmappedColumns()) > 0
 	if choice == "" && !needsCheckRecorded {
 		return nil, nil
@@ -251,6 +254,7 @@ func (p *planner) planGrants(ctx context.Context) error {
 	}
 	p.Statements = append(p.Statements, ddl.Grants(p.facts.Outbox, role, layout))
 	for _, n := range p.facts.Numbers { // Without the grant, relays may not notice that the numbers run out.
+		// This covers readable sequences of at most 32 bits, other than the table's main sequence.
 		if n.IsNarrow() && n.Sequence.Readable && n.Sequence.Name != layout.Sequence.Name {
 			p.Statements = append(p.Statements, ddl.GrantSequence(p.facts.Table, n.Sequence, role))
 		}

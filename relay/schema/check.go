@@ -383,8 +383,8 @@ func (r *run) hasEnded() bool {
 
 func (r *run) isBlocked() bool { return Blocks(r.findings) != nil }
 
-// hasFinalColumns says whether the mapped columns can stay as they are. Otherwise the fix of a
-// finding would change the definitions of the indexes.
+// hasFinalColumns says whether no finding asks for a change to a mapped column. Indexes are checked
+// only then, because a changed column may need a different index.
 func (r *run) hasFinalColumns() bool {
 	changesColumns := []problem.Code{problem.ColumnsMistyped, problem.ColumnsUnwritable, problem.StatusNotAllowed, problem.IDNotUnique}
 	return r.facts.AllUsable() && !slices.ContainsFunc(r.findings, func(f Finding) bool {

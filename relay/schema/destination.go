@@ -30,8 +30,10 @@ func (c *Checker) WithDestination(ctx context.Context, r Report, s settings.Sett
 		r.Findings = slices.Concat([]Finding{found}, r.Findings)
 		return r, nil
 	}
+	// A verdict that depends on the Kafka cluster's id is left to the relays, which know that id.
+	needsClusterID := err != nil && postgres.Classify(err).Code == problem.Unchecked
 	// A blocking finding, such as a missing table, explains an error better than the error does.
-	if err == nil || postgres.Classify(err).Code == problem.Unchecked || Blocks(r.Findings) != nil {
+	if err == nil || needsClusterID || Blocks(r.Findings) != nil {
 		return r, nil //nolint:nilerr // The report has the cause.
 	}
 	return r, err

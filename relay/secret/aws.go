@@ -108,7 +108,7 @@ func taskRoleProvider() (aws.CredentialsProvider, error) {
 }
 
 // taskRoleURL appends a path to the ECS agent's address. The path must start with a slash, because
-// "taskRoleURLexample.com/" or "54/" would change the host.
+// "@example.com/" or "54/" would change the host.
 func taskRoleURL(relative string) (string, error) {
 	if _, err := url.Parse(ecsAgent + relative); err != nil || !strings.HasPrefix(relative, "/") {
 		return "", errRelativeURI

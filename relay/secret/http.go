@@ -106,7 +106,10 @@ func (t *rotatingTransport) RoundTrip(request *http.Request) (*http.Response, er
 	current, next, needsTest := t.rotation.compare(found, httpRetestAfter)
 	if !needsTest {
 		response, sendErr := current.login.send(request)
-		if err != nil || found == current.files || !isRefusal(response) {
+		// A refused request is tried again only if the files hold other credentials than those just
+		// sent.
+		hasOtherCredentials := err == nil && found != current.files
+		if !hasOtherCredentials || !isRefusal(response) {
 			return response, sendErr
 		}
 		_ = response.Body.Close() // The server may by now expect the credentials that it rejected earlier.

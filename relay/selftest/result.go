@@ -125,7 +125,8 @@ func (h *history) judge(records []event.Record, payload []byte) *Result {
 		if found > 1 {
 			r.Duplicated++
 		}
-		if len(answers) > 0 && !answers[0].warmSince.IsZero() && e.at.After(answers[0].warmSince) {
+		isWrittenAfterWarmUp := len(answers) > 0 && !answers[0].warmSince.IsZero() && e.at.After(answers[0].warmSince)
+		if isWrittenAfterWarmUp {
 			latencies = append(latencies, answers[0].at.Sub(e.at))
 		}
 	}

@@ -97,7 +97,8 @@ func (t *test) run(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	result := t.history.judge(records, t.payload())
-	if result.Lost > 0 && result.Duplicated+result.OutOfOrder == 0 && hasGaps(records) {
+	isLossTheOnlyFault := result.Lost > 0 && result.Duplicated+result.OutOfOrder == 0
+	if isLossTheOnlyFault && hasGaps(records) {
 		return nil, fmt.Errorf("the broker has removed records from topic %q, so the test cannot tell whether events were lost: "+
 			"create a scratch topic without compaction", t.Topic)
 	}

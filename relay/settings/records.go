@@ -83,6 +83,7 @@ func (r SchemaRegistry) RequiredSubjects(fleetTopic string, encoding Encoding) [
 		r.SubjectStrategy == SubjectByTopicRecord && hasName && fleetTopic != "":
 		subjects = append(subjects, r.SubjectStrategy.Subject(fleetTopic, r.RecordNameFrom.Value))
 	case r.SubjectStrategy != SubjectByRecord && r.SubjectStrategy != SubjectByTopicRecord && fleetTopic != "":
+		// The remaining strategy names the subject after the topic alone.
 		subjects = append(subjects, r.SubjectStrategy.Subject(fleetTopic, ""))
 	}
 	slices.Sort(subjects)

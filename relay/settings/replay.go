@@ -177,6 +177,7 @@ func (r Replay) Validate() error {
 	between(&p, "replay.selection.limit", s.EffectiveLimit(), 1, 10_000_000)
 	between(&p, "replay.rowsPerSecond", r.EffectiveRate(), 1, 100_000)
 	p.check(!r.Discard || !r.Republish, "replay.discard", "cannot be combined with republish: only FAILED events can be discarded")
+	// A discard needs a reason that is more than spaces. The next check reports an empty one.
 	p.check(!r.Discard || r.Reason == "" || strings.TrimSpace(r.Reason) != "", "replay.reason", "is blank: say why")
 	p.check(r.Reason != "", "replay.reason", "is required: say why")
 	p.check(r.RequestedBy != "", "replay.requestedBy", "is required: name the requester")

@@ -108,7 +108,8 @@ func (p *problems) httpHeaders(path string, headers []HTTPHeader) {
 }
 
 func (p *problems) httpAuthentication(path string, a HTTPAuthentication) {
-	isBasic := a.TokenFile == "" && a.PasswordFile != "" && (a.Username == "") != (a.UsernameFile == "")
+	hasOneUsername := (a.Username == "") != (a.UsernameFile == "")
+	isBasic := a.TokenFile == "" && a.PasswordFile != "" && hasOneUsername
 	isBearer := a.TokenFile != "" && a == HTTPAuthentication{TokenFile: a.TokenFile}
 	p.check(isBasic || isBearer, path, "write either tokenFile, or passwordFile with one of username and usernameFile")
 	p.fileName(path+".usernameFile", a.UsernameFile)

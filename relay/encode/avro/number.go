@@ -20,7 +20,9 @@ var numberLimits = limit.JSON{MiB: 1}
 // parseNumber validates and parses a JSON number. The text may come from a JSON string, so it is
 // not yet known to be a number.
 func parseNumber(text []byte) (n jsondoc.Number, _ *misfit) {
-	if v := jsontext.Value(text); v.Kind() != '0' || len(bytes.TrimSpace(text)) != len(text) || !v.IsValid() {
+	v := jsontext.Value(text)
+	isBareNumber := v.Kind() == '0' && len(bytes.TrimSpace(text)) == len(text) && v.IsValid()
+	if !isBareNumber {
 		return n, refuse("is not a number")
 	}
 	if _, err := numberLimits.Check(text); err != nil {
@@ -47,6 +49,7 @@ func appendInteger(out []byte, n *node, text []byte) ([]byte, *misfit) {
 	if err != nil || overflowsInt {
 		return nil, refuse("is out of the range of " + n.kind)
 	}
+	// A time of day counts units since midnight, so it must be less than 24 hours.
 	if n.isTimeOfDay() && (value < 0 || value >= int64(24*time.Hour/timeTypes[n.logicalType].unit)) {
 		return nil, refuse("is out of the range of " + n.logicalType)
 	}
@@ -164,7 +167,9 @@ func (n *node) mayBeCodePoints(text []byte) bool {
 	if _, failure := parseNumber(text); failure != nil {
 		return false
 	}
-	if _, places, hasPoint := bytes.Cut(text, []byte(".")); hasPoint && len(places) == n.scale && !bytes.ContainsAny(places, "eE") {
+	_, places, hasPoint := bytes.Cut(text, []byte("."))
+	hasExactScale := hasPoint && len(places) == n.scale && !bytes.ContainsAny(places, "eE")
+	if hasExactScale {
 		return false
 	}
 	return len(text) > 2*limit.Digits || len(new(big.Int).SetBytes(text).String()) <= n.precision

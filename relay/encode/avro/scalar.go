@@ -23,10 +23,12 @@ func (n *node) takes(kind jsontext.Kind) bool {
 	case "array":
 		return kind == '['
 	case "int":
+		// An int takes a JSON number. If it stands for a date or a time, it also takes a string.
 		return kind == '0' || (kind == '"' && n.isTime())
 	case "long", "float", "double": // JavaScript can write large integers only as strings, and JSON has no number for NaN.
 		return kind == '0' || kind == '"'
 	default:
+		// The other types take a JSON string, and a decimal also takes a number.
 		return kind == '"' || (kind == '0' && n.isDecimal())
 	}
 }

@@ -20,6 +20,7 @@ func (e *encoder) encodeUnion(n *node, at int) *misfit {
 			e.tryBranch(&choice, n, i, at)
 		}
 	}
+	// The object is not empty, and it ends where its first value (at+2) ends.
 	hasOneMember := kind == '{' && e.Next(at) > at+1 && e.Next(at+2) == e.Next(at)
 	if hasOneMember {
 		e.tryTagged(&choice, n, at)
@@ -79,6 +80,7 @@ func (e *encoder) tryBranch(c *unionChoice, union *node, i, at int) {
 			c.failure = failure
 		}
 	case len(c.fitting) > 0 && isInexact && !c.isInexact:
+		// This branch loses precision and an earlier one fits exactly, so the earlier one stays.
 	default:
 		if c.isInexact && !isInexact {
 			c.fitting = c.fitting[:0]
@@ -120,6 +122,7 @@ func (e *encoder) distance(n *node, at int) int {
 	case kind == '"' && n.isDecimal():
 		return far
 	case kind == '"' && isInteger && !n.isTime():
+		// A JSON string is read as a plain integer only as a last resort.
 		return farthest
 	case kind == '"' && n.isBinary():
 		return farthest

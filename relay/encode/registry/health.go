@@ -44,6 +44,8 @@ func (r *Registry) Check(ctx context.Context) error {
 	r.reportHealth()
 	p := r.problemOfFleet()
 	r.hasWorked = r.hasWorked || p == nil
+	// After one successful check, a problem is no error as long as a cached schema can serve
+	// events.
 	if p == nil || (r.hasWorked && r.hasSchema()) {
 		return nil
 	}

@@ -104,7 +104,8 @@ func (v *validation) checkNumber(s *jsonschema.Schema, at int) string {
 }
 
 func (v *validation) checkString(s *jsonschema.Schema, at int) string {
-	if s.MinLength == nil && s.MaxLength == nil && s.Pattern == nil {
+	hasNoStringRules := s.MinLength == nil && s.MaxLength == nil && s.Pattern == nil
+	if hasNoStringRules {
 		return ""
 	}
 	text := v.scalar(at)

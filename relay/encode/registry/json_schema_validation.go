@@ -23,7 +23,9 @@ type validation struct {
 	// scopes are the subschemas that are being applied, from the root on.
 	scopes           []scope
 	depth, stepsLeft int
-	// ignoresMembers lets unknown and missing members pass, except in a subschema that is only tried.
+	// ignoresMembers lets an object pass with unknown or missing properties. It is off while a
+	// branch of a keyword such as anyOf or if is tested, because the properties decide which branch
+	// fits.
 	ignoresMembers bool
 	// backtracked is the time spent so far in the backtracking regexp engine.
 	backtracked time.Duration
@@ -198,7 +200,8 @@ func (v *validation) followDynamic(s *jsonschema.Schema, at int, seen evaluated)
 	return v.follow(target, at, seen)
 }
 
-// outermost returns the anchor of that name in the first resource that the validation has entered.
+// outermost resolves a $dynamicRef or $recursiveRef. It searches the schemas that are being
+// applied, from the root inwards, and returns the first target with that name, or else otherwise.
 func (v *validation) outermost(name string, otherwise *jsonschema.Schema) *jsonschema.Schema {
 	const stepsPerLookup = 4
 	for _, entered := range v.scopes {

@@ -50,7 +50,8 @@ func (r *Registry) FindKeySubjects(ctx context.Context) (subjects []string) {
 	reads := 0
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
 		known, subject := topics[topic], topic+settings.KeySubjectSuffix
-		if time.Since(known.askedAt) >= keySubjectEvery && reads < readsPerRefresh && !r.isDown() {
+		isDue := time.Since(known.askedAt) >= keySubjectEvery
+		if isDue && reads < readsPerRefresh && !r.isDown() {
 			reads++
 			if _, err := r.fetchVersion(ctx, subject, latest); err == nil || isNotFound(err) {
 				known.exists = err == nil

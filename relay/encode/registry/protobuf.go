@@ -27,7 +27,7 @@ type protoFile struct {
 type protoMessage struct {
 	name   string
 	fields map[protowire.Number]protoField
-	// isOpen: is set if the message has extensions or groups, so that unknown field numbers are
+	// isOpen is set if the message has extensions or groups, so that unknown field numbers are
 	// allowed.
 	isOpen bool
 }
@@ -192,6 +192,7 @@ func (m protoMessage) check(payload []byte) (unknown error) {
 		}
 		switch f, isKnown := m.fields[number]; {
 		case !isKnown && !m.isOpen && unknown == nil:
+			// This is the first unknown field of a message that allows none.
 			unknown = membersError{fmt.Errorf("field number %d is not in message %s", number, m.name)}
 		case isKnown && !slices.Contains(f.wireTypes, wireType):
 			return fmt.Errorf("field %q has a different type in message %s", f.name, m.name)

@@ -75,7 +75,7 @@ type Registry struct {
 	compilations map[int]*compilation
 	// outage is the problem of the registry as a whole.
 	outage *problem.Problem
-	// hasWorked: is set once a Check has found no problem.
+	// hasWorked is set once a Check has found no problem.
 	hasWorked bool
 	// reported is the problem last passed to Config.Changed. It is valid only if isReported is set.
 	reported   *problem.Problem
@@ -182,6 +182,8 @@ func (e *entry) hasSchemaSince(notBefore time.Time) bool {
 	if e.schema == nil {
 		return false
 	}
+	// Without a time, any cached schema serves. With one, the last read must be a success since
+	// then.
 	return notBefore.IsZero() || (e.problem == nil && !e.readAt.Before(notBefore))
 }
 
@@ -201,7 +203,8 @@ func keepsEventsBack(key Key, p *problem.Problem) bool {
 	if key.Subject == "" {
 		return !isFinal(p) && !errors.Is(p.Err, errForbidden)
 	}
-	return key.Version == 0 || key.IsScalar || p.Code != problem.SchemaUnusable
+	isEarlierVersion := key.Version != 0 && !key.IsScalar
+	return !isEarlierVersion || p.Code != problem.SchemaUnusable
 }
 
 // CountEarlierVersion counts a payload that was framed with the earlier version of this key.
@@ -253,6 +256,8 @@ func (r *Registry) store(key Key, began time.Time, schema *Schema, err error) {
 	}
 	if e := r.entries[key]; began.After(e.readAt) {
 		e.readAt, e.problem, e.failedAt = began, r.explain(key, err), time.Now()
+		// A subject that needs a pinned version and has none is reported once, when it is first
+		// found.
 		if !e.wasFound && r.lacksPin(key, schema) && r.config.FoundUnpinned != nil {
 			r.config.FoundUnpinned(key.Subject)
 		}
@@ -264,5 +269,6 @@ func (r *Registry) store(key Key, began time.Time, schema *Schema, err error) {
 
 func (r *Registry) lacksPin(key Key, schema *Schema) bool {
 	followsLatest := key.Subject != "" && r.versionOf(key) == latest
+	// Binary Avro does not say which version wrote it, so its subject needs a pinned version.
 	return followsLatest && schema != nil && schema.binaryAvro != nil
 }

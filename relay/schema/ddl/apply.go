@@ -167,7 +167,8 @@ func RecordServed(ctx context.Context, db *facts.Session, f facts.Facts) error {
 	if f.Adoption.IsChosen() {
 		state = f.Adoption.State
 	}
-	if f.Adoption.State == state && f.Adoption.HasThisOID && !f.Adoption.HasOtherName {
+	isAlreadyRecorded := f.Adoption.State == state && f.Adoption.HasThisOID && !f.Adoption.HasOtherName
+	if isAlreadyRecorded {
 		return nil
 	}
 	batch := postgres.AsynchronousBatch()

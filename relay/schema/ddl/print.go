@@ -297,7 +297,8 @@ func GrantDelete(table outbox.Table, role string) string {
 // GrantSequence lets a role read the position of the table's sequence.
 func GrantSequence(table outbox.Table, s sqlstore.Sequence, role string) string {
 	grant := fmt.Sprintf("GRANT SELECT ON SEQUENCE %s TO %s;\n", s.Name, quoted(role))
-	if s.Schema != "" && s.Schema != table.Schema && s.Schema != quoted(table.Schema) {
+	isInOtherSchema := s.Schema != "" && s.Schema != table.Schema && s.Schema != quoted(table.Schema)
+	if isInOtherSchema {
 		grant += fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s;\n", s.Schema, quoted(role))
 	}
 	return grant

@@ -237,6 +237,7 @@ func WithPlannedColumns(f Facts) Facts {
 		switch {
 		case f.HasColumn(mapped.Column):
 		case !isAddable || (mapped.Role == "sequence" && !f.CanAddNumber()):
+			// The column is missing and cannot be added automatically, so the user must provide it.
 			needsContent = append(needsContent, mapped.Column)
 		case m.ByShard() && slices.Contains(outbox.WrittenColumns(m), mapped.Column): // A new row must have NULL in a state column.
 			planned[mapped.Column] = NewColumn{kind: c.kind}

@@ -105,6 +105,8 @@ func FindEquivalentIndex(ctx context.Context, db *Session, f Facts, w sqlstore.I
 			continue
 		}
 		same, err := db.QueryBool(ctx, comparison(f, i, d))
+		// A match or a real failure ends the search. An expression that cannot be evaluated only
+		// means that this index differs.
 		if same || (err != nil && !IsExpressionError(err)) {
 			return i.Name, err
 		}

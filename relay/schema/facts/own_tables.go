@@ -109,10 +109,13 @@ func findOwnTable(ctx context.Context, db *Session, f Facts, table outbox.Table)
 	if !existing.Exists {
 		return beside, err
 	}
-	if existing.IsUsable() || table == beside.Table || !f.Caller.IsOwner {
+	// Only the owner replaces an unusable table, and only one outside the outbox's schema.
+	shouldReplace := !existing.IsUsable() && table != beside.Table && f.Caller.IsOwner
+	if !shouldReplace {
 		return existing, nil
 	}
 	// The shared schema may belong to the owner of another outbox.
+	// The replacement goes into the outbox's schema, which needs the right to create tables there.
 	if schema, err := lookUpSchema(ctx, db, beside.Schema); err != nil || (schema.Exists && !schema.MayCreate) {
 		return existing, err
 	}

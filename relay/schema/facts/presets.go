@@ -35,6 +35,8 @@ func (o Outbox) ChangedRoles() (roles []string) {
 	own, ofPreset := m.MappedColumns(), preset.MappedColumns()
 	for _, c := range slices.Concat(own, ofPreset) {
 		isKept := slices.Contains(own, c) && slices.Contains(ofPreset, c)
+		// Each role that is mapped differently from the preset is listed once, except for the roles
+		// that only add a column to it.
 		if !isKept && !slices.Contains(furtherRoles, c.Role) && !slices.Contains(roles, c.Role) {
 			roles = append(roles, c.Role)
 		}

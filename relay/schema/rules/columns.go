@@ -233,7 +233,9 @@ func ClaimColumns(f facts.Facts) []Finding {
 		alter := fmt.Sprintf("ALTER TABLE %s ALTER %s ", f.Relation.Root, quoted(c.Name))
 		needsNull := mapped.Role == "lease_until" || mapped.Role == "claim_token"
 		switch {
-		case shape.Virtual != "" || (needsNull && shape.DomainNotNull): // Views and other columns may depend on these.
+		case shape.Virtual != "" || (needsNull && shape.DomainNotNull):
+			// A virtual column or a NOT NULL domain is reported without a statement to fix it,
+			// because views and other columns may depend on it.
 		case c.Generated:
 			statements = append(statements, alter+"DROP EXPRESSION;")
 		case c.Identity:

@@ -42,7 +42,8 @@ func StateConstraints(ctx context.Context, db *facts.Session, f facts.Facts) (fo
 func refusedState(ctx context.Context, db *facts.Session, f facts.Facts, c facts.Constraint) (string, error) {
 	others := applicationColumns(f, c)
 	isUnknown := func(name string) bool { return f.Column(name).Default == "" }
-	if len(others) == len(c.Columns) || slices.ContainsFunc(others, isUnknown) || !f.Usable(c.Columns...) {
+	readsNoRelayColumn := len(others) == len(c.Columns)
+	if readsNoRelayColumn || slices.ContainsFunc(others, isUnknown) || !f.Usable(c.Columns...) {
 		return "", nil
 	}
 	for _, state := range shardStates(f) {
@@ -318,6 +319,8 @@ func refusesPublishedRow(ctx context.Context, db *facts.Session, f facts.Facts, 
 		return Blocking, nil
 	}
 	if slices.ContainsFunc(c.Columns, func(name string) bool {
+		// No test row can be built if a column needs a value that neither relays nor a default
+		// provide.
 		return published[name] == "" && f.Layout.Columns[name].NotNull && f.Column(name).Default == ""
 	}) {
 		return "", nil

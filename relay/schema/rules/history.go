@@ -49,7 +49,9 @@ func historyFinding(f facts.Facts, markers []marker) Finding {
 		"Or stop the previous publisher and run schema apply with --existing-rows publish, " +
 		"which has the rows without " + quoted(f.Mapping.SentAt) +
 		" published, or with --existing-rows skip, which marks them as published, also those that were never sent"
-	if len(f.Planned) == 0 && !f.Crashes().Exists && f.Crashes().InsteadOf == "" {
+	// The table has every column that relays need, yet their crash table is missing.
+	mayHaveLostCrashTable := len(f.Planned) == 0 && !f.Crashes().Exists && f.Crashes().InsteadOf == ""
+	if mayHaveLostCrashTable {
 		advice += ". If relays have served the table until " + f.Crashes().Name + " was dropped, choose publish"
 	}
 	return Finding{
@@ -178,7 +180,8 @@ func requiredEvidence(ctx context.Context, db *facts.Session, f facts.Facts) (ev
 		return likelyMarker, err
 	}
 	hasCreationTime := !f.IsPlanned(m.CreatedAt) && f.Usable(m.CreatedAt)
-	if err != nil || len(f.Planned) == 0 || !hasCreationTime {
+	hasAllRelayColumns := len(f.Planned) == 0
+	if err != nil || hasAllRelayColumns || !hasCreationTime {
 		return possibleMarker, err
 	}
 	// The table still lacks columns of relays, so the sentAt column is the application's. No row
@@ -202,6 +205,8 @@ func judgeColumn(ctx context.Context, db *facts.Session, f facts.Facts, c facts.
 		}
 	}
 	shape := f.Layout.Columns[c.Name]
+	// The rest guesses from the column's values. That is pointless if only well-known markers
+	// count, if the type cannot hold a mark, or if the payload is generated from the column.
 	if required == knownMarker || kindOf(shape.Type) == otherKind || isEnvelope(f, c.Name) {
 		return marker{}, noMarker, nil
 	}

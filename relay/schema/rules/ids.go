@@ -111,15 +111,18 @@ func RisingNumber(f facts.Facts) []Finding {
 		return nil
 	}
 	number, sequence := f.Mapping.Order(), f.Layout.Sequence
+	// Adding the number column was interrupted: it has its sequence, but still allows NULL.
 	isHalfAdded := f.CanAddNumber() && !f.Layout.Columns[number].NotNull && strings.HasPrefix(f.Column(number).Default, "nextval(")
 	found := Finding{Code: cause.Code, Severity: Blocking, Details: cause.Details, Message: cause.Error()}
 	switch {
 	case isHalfAdded && sequence.Cache <= 1 && !sequence.Cycles:
+		// The sequence itself keeps the order, so only the column has to be finished.
 		found.Advice, found.additive = "number the remaining rows and forbid NULL; schema apply does it while writers go on", true
 		if canBackfill(f) {
 			found.Statements = ddl.Backfill(f.Outbox)
 		}
 	case sequence.Increment > 0 && (sequence.Cache > 1 || sequence.Cycles):
+		// The sequence counts upwards, but caching or cycling hands out numbers out of order.
 		found.Advice = "change the sequence, or set ordering.mode to None"
 		found.Statements = []string{"ALTER SEQUENCE " + sequence.Name + " CACHE 1 NO CYCLE;"}
 	default:
@@ -144,6 +147,8 @@ func SequenceOrder(wasReadable bool) Query {
 			return nil, nil
 		}
 		s := f.Layout.Sequence
+		// The column takes its numbers straight from a sequence, whose position this role cannot
+		// read.
 		lacksGrant := s.Name != "" && !s.Computed && !s.HasPosition()
 		if wasReadable && lacksGrant {
 			return []Finding{{
@@ -234,6 +239,7 @@ func repeatedNumbers(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 
 // numbersMayRepeat says whether two rows can have the same number in the column that orders events.
 func numbersMayRepeat(m outbox.Mapping) bool {
+	// Only the id is known to be unique, and with a partition key only together with that key.
 	return m.Order() != m.ID || (m.ByShard() && m.PartitionKey != "")
 }
 
@@ -369,6 +375,8 @@ func isMostlyUsed(ctx context.Context, db *facts.Session, f facts.Facts, n facts
 	switch {
 	case s.Readable:
 	case isIndexedID && n.IsNarrow() && f.Usable(n.Column):
+		// The sequence is unreadable, so the ids in the table show how far it has come. That needs
+		// an indexed, readable id, and matters only for a narrow range (at most 32 bits).
 		search["Relation"], search["Column"] = f.Target(), quoted(n.Column)
 	default:
 		return false, nil

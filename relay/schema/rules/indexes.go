@@ -201,6 +201,7 @@ func (n planNode) unboundedStep(ordered bool) string {
 	case n.Kind == "Seq Scan" || isBitmapTableScan:
 		return "a " + strings.ToLower(n.Kind)
 	case ordered && strings.HasSuffix(n.Kind, "Sort") && !n.sortsNoTable():
+		// The plan sorts a table's rows, although an index should deliver them in order.
 		return "a sort"
 	}
 	for _, child := range n.Plans {

@@ -19,6 +19,8 @@ func OtherPreset(hasChosenRows bool) Rule {
 		case !f.Mapping.ByShard() && isQueueTable(f):
 			return presetMismatch(f, string(settings.PresetQueue), "has no status column", "")
 		case f.Use.Preset == string(settings.PresetQueue) && preset != "" && !isMovedToShards(f, hasChosenRows):
+			// The settings say Queue, but the columns fit a preset that claims in rows, and nothing
+			// shows that the user has switched on purpose.
 			return presetMismatch(f, preset, "keeps its claims in rows",
 				`. To claim this table by shard on purpose, also set mapping.columns.status to ""`)
 		}

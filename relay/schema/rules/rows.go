@@ -89,6 +89,8 @@ func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fin
 	}
 	isZero := facts.And(f.Layout.Columns.Time(m.SentAt)+" < '1970-01-02 00:00+00'", f.Filter())
 	search := facts.Fragments{"Column": quoted(m.ID), "Condition": isZero, "Position": ""}
+	// If the ids come from a readable sequence, a periodic check finds its sample by the sequence's
+	// position.
 	if f.Caller.IsPeriodic() && f.Layout.Sequence.HasPosition() && m.Order() == m.ID {
 		search["Position"] = f.SequencePosition()
 	}
@@ -115,7 +117,8 @@ func VanishingRows(last *facts.Counters) Query {
 		now := f.Counters()
 		inserted, updated, deleted := now.Inserted-last.Inserted, now.Updated-last.Updated, now.Deleted-last.Deleted
 		deletesMatchInserts := deleted*10 >= inserted*9 && deleted*10 <= inserted*11 // More deletes are a purge of old rows.
-		if inserted <= 0 || updated != 0 || !deletesMatchInserts {
+		rowsSeemToVanish := inserted > 0 && updated == 0 && deletesMatchInserts
+		if !rowsSeemToVanish {
 			return nil, nil
 		}
 		if isEmpty, err := isQueueEmpty(ctx, db, f); !isEmpty {

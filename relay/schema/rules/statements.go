@@ -57,10 +57,13 @@ func severityOf(f facts.Facts, r facts.Refusal) Severity {
 	case r.Need == facts.ForNoEvent:
 		return Warning
 	case r.MayMarkInstead && (sqlstore.IsCausedByRow(r.Err) || sqlstore.IsCausedByTrigger(r.Err)):
+		// A constraint or a trigger refuses the DELETE, so relays mark the rows as sent instead.
 		return Warning
 	case r.Need == facts.ForEveryEvent, f.Caller.IsUser(), r.IsMet:
 		return Blocking
-	case r.Name == "settle_mark" && f.IsRefused("settle_sent") && len(f.Layout.Partitions.Skipped) == 0: // No way to settle is left.
+	case r.Name == "settle_mark" && f.IsRefused("settle_sent") && len(f.Layout.Partitions.Skipped) == 0:
+		// Both deleting and marking a published row are refused, so relays cannot record it as
+		// sent.
 		return Blocking
 	}
 	return Warning

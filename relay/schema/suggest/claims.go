@@ -107,7 +107,8 @@ func (g *guesser) guessRowClaims(s state) {
 	g.mapOrAdd("leaseUntil", lease, "lease_until", "When a claim ends.")
 	g.mapOrAdd("attempts", attempts, "attempts", whyAttempts)
 	g.mapDue(s, due)
-	if s.status != nil && s.sentTime == nil && s.flag != nil {
+	hasStatusAndOnlySentFlag := s.status != nil && s.sentTime == nil && s.flag != nil
+	if hasStatusAndOnlySentFlag {
 		g.mapColumn("sentAt", s.flag, "Relays set it together with the status.")
 	} else {
 		g.mapOrOmit("sentAt", s.sentTime, "Relays write the time of publication here.")
@@ -154,6 +155,8 @@ func (g *guesser) isQueue(s state) bool {
 		countsAttempts := c.isInteger() && g.isNamed(counterNames)(c)
 		return c == s.due || countsAttempts
 	})
+	// A queue has a due time or an attempt counter, no column that could mark a row as published,
+	// and no old rows.
 	return len(signs) > 0 && len(g.possibleMarks()) == 0 && !g.hasOldRow(s)
 }
 
@@ -187,7 +190,8 @@ var (
 // the user must change that first, or every event would be late or early by the zone's offset.
 func (g *guesser) mapDelay(c *Column) {
 	g.mapColumn("nextAttemptAt", c, "Looks like a due time. Relays send nothing before it, and move it for a retry.")
-	if c.Type != "timestamp without time zone" || !localNow.MatchString(c.Default) || utcZone.MatchString(g.table.Zone) {
+	defaultsToLocalTime := c.Type == "timestamp without time zone" && localNow.MatchString(c.Default)
+	if !defaultsToLocalTime || utcZone.MatchString(g.table.Zone) {
 		return
 	}
 	e := &g.Entries[len(g.Entries)-1]

@@ -137,7 +137,8 @@ func (g *guesser) addNotes(s state) {
 	if g.table.sampledRows() == 0 {
 		g.note("The table shows no rows, so these guesses are based on its definition alone. Suggest again once it has some.")
 	}
-	if g.isDebezium() && s.status == nil && s.mark == nil {
+	tracksNoPublishing := s.status == nil && s.mark == nil
+	if g.isDebezium() && tracksNoPublishing {
 		g.note("The application must keep its rows: relays never see a row that is deleted in the inserting transaction, " +
 			"as libraries for Debezium do by default. See docs/guides/from-debezium.md.")
 	}

@@ -72,6 +72,7 @@ func (g *guesser) looksLikeID(c *Column) bool {
 // create the index, and also the column if none fits.
 func (g *guesser) requireUniqueID() *Column {
 	found := g.free(func(c *Column) bool {
+		// An id must have a different value in every sampled row.
 		return canBeID(c) && g.looksLikeID(c) && len(c.distinctValues()) == len(c.Sample)
 	})
 	id := g.take(slices.Concat(where(found, func(c *Column) bool { return c.Rising }), found))

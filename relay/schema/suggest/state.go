@@ -50,7 +50,8 @@ func (g *guesser) contradictsFlag(s state) bool {
 		return false
 	}
 	return g.anyRow(func(row int) bool {
-		return s.status.Sample[row] != nil && sentWords.match(*s.status.Sample[row]) && !s.flag.isSet(row)
+		statusSaysSent := s.status.Sample[row] != nil && sentWords.match(*s.status.Sample[row])
+		return statusSaysSent && !s.flag.isSet(row)
 	})
 }
 
@@ -58,7 +59,8 @@ func (g *guesser) findRivals(s state) []*Column {
 	if s.mark == nil || s.mark.isOwn() {
 		return nil
 	}
-	others := g.candidates(markNames, func(c *Column) bool { return c.isBoolean() || (c.isTime() && c.startsNull()) })
+	canMarkPublished := func(c *Column) bool { return c.isBoolean() || (c.isTime() && c.startsNull()) }
+	others := g.candidates(markNames, canMarkPublished)
 	if s.flag != nil && s.sentTime != nil {
 		others = append(others, s.sentTime)
 	}

@@ -147,6 +147,7 @@ func (e statusEvidence) isMarked(value string) bool {
 func (e statusEvidence) meansStored(value string) bool {
 	const stem = 4
 	word, created := squash(value), e.state.created
+	// The status begins like the name of the column with the time of the insert.
 	namesTheInsert := created != nil && len(word) >= stem && strings.HasPrefix(squash(created.Name), word[:stem])
 	return namesTheInsert && sentWords.match(value) && !e.isMarked(value)
 }
@@ -170,6 +171,8 @@ func (e statusEvidence) guess(hasLease bool) (s statuses) {
 		s.ready = waiting[0]
 	}
 	rest := where(values, func(v string) bool { return !s.has(v) && !e.meansStored(v) })
+	// A status whose rows are marked as published may mean sent, unless its name says failed or
+	// closed.
 	marked := where(rest, func(v string) bool { return e.isMarked(v) && !failedWords.match(v) && !closedWords.match(v) })
 	s.sent = cmp.Or(best(marked, sentWords), best(rest, sentWords))
 	if s.sent == "" && len(marked) == 1 {

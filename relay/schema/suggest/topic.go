@@ -61,6 +61,9 @@ func (g *guesser) pickLikelyTopic(given string) *Column {
 		return c
 	}
 	return g.pick(bareName, serves("topic"), holdsTopics, func(c *Column) bool {
+		// A column that is just called "name" may hold topics or the class names of events. It
+		// counts as the topic only if it is always filled and no sampled value looks like a class
+		// name.
 		return c.NotNull && len(c.Sample) > 0 && !slices.ContainsFunc(c.values(), className.MatchString)
 	})
 }
