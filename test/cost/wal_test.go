@@ -31,8 +31,8 @@ var writeBudgets = []struct {
 	{settings.ExactlyOnce, writes{850, 2.9}, writes{125, 0.01}},
 }
 
-// The figures are in docs/operations/database.md#wal-and-transaction-ids. WAL and transaction ids
-// belong to the whole server, so the cases take turns on a server of their own.
+// The figures are in docs/reference/database-load.md#wal-and-transaction-ids. WAL and transaction
+// ids belong to the whole server, so the cases take turns on a server of their own.
 func TestWALAndTransactionIDsKeepTheirBudgets(t *testing.T) {
 	t.Parallel()
 	server := startServer(t)
