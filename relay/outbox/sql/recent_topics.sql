@@ -2,7 +2,12 @@
 -- relay knows is failing.
 /* relayfleet:recent_topics */
 SELECT DISTINCT r.parts FROM (
-    SELECT ARRAY[{{range $i, $column := .Columns}}{{if $i}}, {{end}}COALESCE(left(o.{{$column}}::text, 250), ''){{end}}] AS parts
+    SELECT ARRAY[
+    {{- range $i, $column := .Columns}}
+        {{- if $i}},{{end}}
+        COALESCE(left(o.{{$column}}::text, 250), '')
+    {{- end}}
+    ] AS parts
     FROM {{.Table}} AS o ORDER BY o.{{.ID}} DESC LIMIT 5000
 ) AS r
 LIMIT 100;

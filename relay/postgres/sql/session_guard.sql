@@ -4,6 +4,8 @@
 -- end the transactions of the session's next client.
 /* relayfleet:session_guard */
 SELECT (CASE WHEN pg_backend_pid() = {{.Backend}} THEN '0'
-             ELSE 'relayfleet rolls back on purpose: the pooler has changed the backend of this connection' END)::int4{{if .TransactionTimeout}},
+             ELSE 'relayfleet rolls back on purpose: the pooler has changed the backend of this connection' END)::int4
+       {{- if .TransactionTimeout}},
        CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL
-            THEN set_config('transaction_timeout', '{{.TransactionTimeout}}', true) END{{end}};
+            THEN set_config('transaction_timeout', '{{.TransactionTimeout}}', true) END
+       {{- end}};

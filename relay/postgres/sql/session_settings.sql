@@ -5,10 +5,23 @@
 -- lock, by which other relays can tell whose connection it is if a transaction hangs. Commands do
 -- not take that lock.
 /* relayfleet:session_settings */
-SELECT {{range $i, $s := .Settings}}{{if $i}},
-       {{end}}set_config({{$s.Name}}, {{$s.Value}}, {{$.Local}}){{end}}{{if .TransactionTimeout}},
+SELECT
+{{- range $i, $s := .Settings}}
+       {{- if $i}},{{end}}
+       set_config({{$s.Name}}, {{$s.Value}}, {{$.Local}})
+{{- end}}
+{{- if .TransactionTimeout}},
        CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL
-            THEN set_config('transaction_timeout', '{{if .Pooled}}0{{else}}{{.TransactionTimeout}}{{end}}', {{.Local}}) END{{end}}{{if .ConnectionLock}},
+            {{- if .Pooled}}
+            THEN set_config('transaction_timeout', '0', {{.Local}}) END
+            {{- else}}
+            THEN set_config('transaction_timeout', '{{.TransactionTimeout}}', {{.Local}}) END
+            {{- end}}
+{{- end}}
+{{- if .ConnectionLock}},
        CASE WHEN {{.Pooled}} OR current_setting('transaction_timeout', true) IS NULL
-            THEN pg_advisory_lock_shared({{.ConnectionLock}})::text END{{end}}{{if .PID}}
-WHERE pg_backend_pid()::int8 = {{.PID}}{{end}};
+            THEN pg_advisory_lock_shared({{.ConnectionLock}})::text END
+{{- end}}
+{{- if .PID}}
+WHERE pg_backend_pid()::int8 = {{.PID}}
+{{- end}};

@@ -11,8 +11,10 @@ LEFT JOIN (
                row_number() OVER (ORDER BY {{template "dueAt" .}}{{template "tieBreaker" .}} ROWS UNBOUNDED PRECEDING) AS nth
         FROM {{.Table}} AS o
         WHERE {{template "isClaimable" .}}
-          AND {{template "dueAt" .}} >= @due_since::timestamptz{{if not .InProgress}}
-          AND o.{{.NextAttemptAt}} <= statement_timestamp(){{end}}
+          AND {{template "dueAt" .}} >= @due_since::timestamptz
+          {{- if not .InProgress}}
+          AND o.{{.NextAttemptAt}} <= statement_timestamp()
+          {{- end}}
     ) AS d
     WHERE d.is_eligible OR d.nth = {{.BacklogCap}}
     LIMIT 1

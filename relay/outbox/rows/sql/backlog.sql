@@ -25,9 +25,11 @@ WITH due AS MATERIALIZED (
     FROM {{.Table}} AS o
     WHERE {{template "isSuspectedPoison" .}}
     LIMIT {{.BacklogCap}}
-){{if .Failed}}, failed AS MATERIALIZED (
+{{- if .Failed}}
+), failed AS MATERIALIZED (
     SELECT FROM {{.Table}} AS o WHERE {{template "isFailed" .}} LIMIT {{.BacklogCap}}
-){{end}}
+{{- end}}
+)
 SELECT statement_timestamp() AS sampled_at,
        LEAST((SELECT min({{template "waitingSince" .}}) FROM due),
              (SELECT min({{template "waitingSince" .}}) FROM poison WHERE expired)) AS oldest_eligible,
@@ -41,7 +43,11 @@ SELECT statement_timestamp() AS sampled_at,
        LEAST((SELECT count(*) FROM due) + (SELECT count(*) FROM poison WHERE expired), {{.BacklogCap}}) AS eligible,
        LEAST((SELECT count(*) FROM later WHERE claimed) + (SELECT count(*) FROM poison WHERE NOT expired), {{.BacklogCap}}) AS in_flight,
        LEAST((SELECT count(*) FROM due WHERE claimed) + (SELECT count(*) FROM poison WHERE expired), {{.BacklogCap}}) AS expired_leases,
-       {{if .Failed}}(SELECT count(*) FROM failed){{else}}0::int8{{end}} AS failed,
+       {{- if .Failed}}
+       (SELECT count(*) FROM failed) AS failed,
+       {{- else}}
+       0::int8 AS failed,
+       {{- end}}
        (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
         WHERE s.relid = {{.TableName}}::regclass
            OR s.relid = ANY (

@@ -10,7 +10,11 @@
 /* relayfleet:backlog_ordered */
 WITH RECURSIVE due AS MATERIALIZED (
     SELECT k.since, k.waiting, k.undated, k.key IS NULL AS keyless,
-           k.key IS NOT NULL AND (COALESCE(head.delayed, false){{if .Halt}} OR halt.key IS NOT NULL{{end}}) AS blocked
+           {{- if .Halt}}
+           k.key IS NOT NULL AND (COALESCE(head.delayed, false) OR halt.key IS NOT NULL) AS blocked
+           {{- else}}
+           k.key IS NOT NULL AND (COALESCE(head.delayed, false)) AS blocked
+           {{- end}}
     FROM (
         SELECT p.key, min({{template "waitingSince" .}}) AS since, count(*) AS waiting,
                array_agg(p.id) FILTER (WHERE p.since <= {{.UnsetUntil}}) AS undated
@@ -38,14 +42,16 @@ WITH RECURSIVE due AS MATERIALIZED (
         WHERE {{.OrderKey}} >= k.key AND {{template "isUnresolved" .}}
         ORDER BY {{.OrderKey}}, o.{{.Order}}
         LIMIT 1
-    ) AS head ON true{{if .Halt}}
+    ) AS head ON true
+    {{- if .Halt}}
     LEFT JOIN LATERAL (
         SELECT {{.OrderKey}} AS key, o.{{.Order}} AS ordinal
         FROM {{.Table}} AS o
         WHERE {{.OrderKey}} >= k.key AND {{template "isFailed" .}}
         ORDER BY {{.OrderKey}}, o.{{.Order}}
         LIMIT 1
-    ) AS halt ON halt.key = k.key AND halt.ordinal < head.ordinal{{end}}
+    ) AS halt ON halt.key = k.key AND halt.ordinal < head.ordinal
+    {{- end}}
 ), heads AS (
     (SELECT {{.OrderKey}} AS key, o.{{.Order}} AS ordinal, {{template "dueAt" .}} AS since,
             {{template "isDelayed" .}} AS delayed, 1 AS nth
@@ -67,15 +73,20 @@ WITH RECURSIVE due AS MATERIALIZED (
     WHERE h.nth < 1000
 ), active AS MATERIALIZED (
     SELECT h.since, h.since <= statement_timestamp() AS due
-    FROM heads AS h{{if .Halt}}
+    FROM heads AS h
+    {{- if .Halt}}
     LEFT JOIN LATERAL (
         SELECT {{.OrderKey}} AS key, o.{{.Order}} AS ordinal
         FROM {{.Table}} AS o
         WHERE {{.OrderKey}} >= h.key AND {{template "isFailed" .}}
         ORDER BY {{.OrderKey}}, o.{{.Order}}
         LIMIT 1
-    ) AS halt ON halt.key = h.key AND halt.ordinal < h.ordinal{{end}}
-    WHERE NOT h.delayed{{if .Halt}} AND halt.key IS NULL{{end}}
+    ) AS halt ON halt.key = h.key AND halt.ordinal < h.ordinal
+    {{- end}}
+    WHERE NOT h.delayed
+      {{- if .Halt}}
+      AND halt.key IS NULL
+      {{- end}}
     LIMIT 101
 )
 SELECT LEAST((SELECT min(d.since) FROM due AS d WHERE NOT d.blocked),

@@ -8,24 +8,36 @@
 -- Payloads are left to read.sql, so that a relay that reads slowly holds no row locks.
 /* relayfleet:claim */
 WITH candidate AS MATERIALIZED (
-    SELECT o.{{.ID}} AS id,{{if .PartitionKey}} o.{{.PartitionKey}} AS partition_key,{{end}}
+    SELECT o.{{.ID}} AS id,
+           {{- if .PartitionKey}}
+           o.{{.PartitionKey}} AS partition_key,
+           {{- end}}
            {{template "dueAt" .}} AS due,
            {{template "isClaimed" .}} AS reclaimed
     FROM {{.Table}} AS o
     WHERE {{template "isQueued" .}}
       AND {{template "dueAt" .}} <= statement_timestamp()
-      AND {{template "dueAt" .}} >= @due_since::timestamptz{{if not .InProgress}}
-      AND o.{{.NextAttemptAt}} <= statement_timestamp(){{end}}
+      AND {{template "dueAt" .}} >= @due_since::timestamptz
+      {{- if not .InProgress}}
+      AND o.{{.NextAttemptAt}} <= statement_timestamp()
+      {{- end}}
     ORDER BY {{template "dueAt" .}}{{template "tieBreaker" .}}
     LIMIT {{.Limit}}
     FOR UPDATE SKIP LOCKED
 )
-{{if .ListsOnly}}{{template "listCandidates" .}}{{else -}}
+{{- if .ListsOnly}}
+{{template "listCandidates" .}}
+{{- else}}
 UPDATE {{.Table}} AS o
 SET {{template "claimColumns" .}}
-{{if .PartitionKey}}FROM candidate AS c
-WHERE o.{{.ID}} = c.id AND o.{{.PartitionKey}} = c.partition_key{{else}}WHERE o.{{.ID}} = ANY (ARRAY(SELECT c.id FROM candidate AS c)){{end}}
+{{- if .PartitionKey}}
+FROM candidate AS c
+WHERE o.{{.ID}} = c.id AND o.{{.PartitionKey}} = c.partition_key
+{{- else}}
+WHERE o.{{.ID}} = ANY (ARRAY(SELECT c.id FROM candidate AS c))
+{{- end}}
 RETURNING {{template "claimResult" .}},
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           COALESCE((SELECT jsonb_object_agg(w.id::text, true) FROM candidate AS w WHERE w.reclaimed)
-                   ? o.{{.ID}}::text, false) AS reclaimed;{{end}}
+                   ? o.{{.ID}}::text, false) AS reclaimed;
+{{- end}}

@@ -6,7 +6,7 @@
 WITH RECURSIVE page AS MATERIALIZED (
     -- The oldest due rows. A key that is too large to publish needs no order, and each hash of it
     -- would take long.
-    SELECT o.{{.ID}} AS id,{{if .PartitionKey}} o.{{.PartitionKey}} AS partition_key,{{end}} o.{{.Order}} AS ordinal,
+    SELECT {{template "idAndPartitionKey" .}}, o.{{.Order}} AS ordinal,
            CASE WHEN octet_length({{.RecordKey}}) <= {{.MaxEventBytes}} THEN {{.OrderKey}} END AS key,
            {{template "dueAt" .}} AS due
     FROM {{.Table}} AS o
@@ -24,22 +24,28 @@ WITH RECURSIVE page AS MATERIALIZED (
     CROSS JOIN LATERAL (
         SELECT o.{{.Order}} AS ordinal, {{template "isClaimable" .}} AS claimable
         FROM {{.Table}} AS o
-        WHERE {{.OrderKey}} >= k.key AND ({{.OrderKey}}, o.{{.Order}}) <= (k.key, 9223372036854775807) AND {{template "isUnresolved" .}}
+        WHERE {{.OrderKey}} >= k.key AND ({{.OrderKey}}, o.{{.Order}}) <= (k.key, 9223372036854775807)
+          AND {{template "isUnresolved" .}}
         ORDER BY {{.OrderKey}}, o.{{.Order}}
         LIMIT 1
     ) AS head
-    CROSS JOIN LATERAL (SELECT {{if .Halt}}COALESCE((
+    {{- if .Halt}}
+    CROSS JOIN LATERAL (SELECT COALESCE((
         SELECT CASE WHEN {{.OrderKey}} = k.key THEN o.{{.Order}} END
         FROM {{.Table}} AS o
-        WHERE {{.OrderKey}} >= k.key AND ({{.OrderKey}}, o.{{.Order}}) <= (k.key, 9223372036854775807) AND {{template "isFailed" .}}
+        WHERE {{.OrderKey}} >= k.key AND ({{.OrderKey}}, o.{{.Order}}) <= (k.key, 9223372036854775807)
+          AND {{template "isFailed" .}}
         ORDER BY {{.OrderKey}}, o.{{.Order}}
-        LIMIT 1), 9223372036854775807){{else}}9223372036854775807{{end}} AS upto OFFSET 0) AS h
+        LIMIT 1), 9223372036854775807) AS upto OFFSET 0) AS h
+    {{- else}}
+    CROSS JOIN LATERAL (SELECT 9223372036854775807 AS upto OFFSET 0) AS h
+    {{- end}}
     WHERE head.claimable AND h.upto > head.ordinal
 ), congestion AS MATERIALIZED (
     -- Most of the page is blocked, and more rows are due. The rest of the claim then comes from a
     -- scan of the keys.
     SELECT 2 * ((SELECT COALESCE(sum(d.found), 0) FROM page_keys AS d) +
-                                     (SELECT count(*) FROM page AS p WHERE p.key IS NULL)) < {{.Limit}}
+                (SELECT count(*) FROM page AS p WHERE p.key IS NULL)) < {{.Limit}}
        AND @scan_keys::bool
        AND (@due_since::timestamptz > '-infinity'
             OR (SELECT count(*) FROM page) = {{.Limit}}) AS congested
@@ -67,12 +73,17 @@ WITH RECURSIVE page AS MATERIALIZED (
 ), scanned_keys AS MATERIALIZED (
     -- The scanned keys that are not blocked.
     SELECT w.* FROM (
-        SELECT h.key, h.ordinal, h.nth, {{if .Halt}}COALESCE((
+        {{- if .Halt}}
+        SELECT h.key, h.ordinal, h.nth, COALESCE((
             SELECT CASE WHEN {{.OrderKey}} = h.key THEN o.{{.Order}} END
             FROM {{.Table}} AS o
-            WHERE {{.OrderKey}} >= h.key AND ({{.OrderKey}}, o.{{.Order}}) <= (h.key, 9223372036854775807) AND {{template "isFailed" .}}
+            WHERE {{.OrderKey}} >= h.key AND ({{.OrderKey}}, o.{{.Order}}) <= (h.key, 9223372036854775807)
+              AND {{template "isFailed" .}}
             ORDER BY {{.OrderKey}}, o.{{.Order}}
-            LIMIT 1), 9223372036854775807){{else}}9223372036854775807{{end}} AS upto
+            LIMIT 1), 9223372036854775807) AS upto
+        {{- else}}
+        SELECT h.key, h.ordinal, h.nth, 9223372036854775807 AS upto
+        {{- end}}
         FROM heads AS h
         WHERE h.claimable AND h.nth <= {{.KeyScanLimit}}
         OFFSET 0
@@ -84,7 +95,7 @@ WITH RECURSIVE page AS MATERIALIZED (
     SELECT CASE WHEN (SELECT congested FROM congestion) THEN
         (SELECT h.key::text FROM heads AS h
          WHERE h.nth > (SELECT CASE WHEN count(*) = {{.Limit}}
-                                                         THEN max(w.nth) ELSE {{.KeyScanLimit}} END FROM scanned_keys AS w)
+                                    THEN max(w.nth) ELSE {{.KeyScanLimit}} END FROM scanned_keys AS w)
          LIMIT 1)
         ELSE @start_key::text END AS key
 ), key_limits AS MATERIALIZED (
@@ -96,8 +107,12 @@ WITH RECURSIVE page AS MATERIALIZED (
     GROUP BY k.key
 ), keyless_scanned AS MATERIALIZED (
     -- The key scan never meets rows without a key, so they get half of a congested claim.
-    SELECT w.id{{if .PartitionKey}}, w.partition_key{{end}}
-    FROM (SELECT o.{{.ID}} AS id,{{if .PartitionKey}} o.{{.PartitionKey}} AS partition_key,{{end}}
+    {{- if .PartitionKey}}
+    SELECT w.id, w.partition_key
+    {{- else}}
+    SELECT w.id
+    {{- end}}
+    FROM (SELECT {{template "idAndPartitionKey" .}},
                  {{template "isClaimable" .}} AS claimable
           FROM {{.Table}} AS o
           WHERE (SELECT congested FROM congestion) AND @due_since::timestamptz = '-infinity'
@@ -107,26 +122,40 @@ WITH RECURSIVE page AS MATERIALIZED (
     WHERE w.claimable
     LIMIT {{.HalfLimit}}
 ), keyless AS MATERIALIZED (
-    SELECT p.id{{if .PartitionKey}}, p.partition_key{{end}} FROM page AS p WHERE p.key IS NULL
+    {{- if .PartitionKey}}
+    SELECT p.id, p.partition_key FROM page AS p WHERE p.key IS NULL
     UNION
-    SELECT w.id{{if .PartitionKey}}, w.partition_key{{end}} FROM keyless_scanned AS w
+    SELECT w.id, w.partition_key FROM keyless_scanned AS w
+    {{- else}}
+    SELECT p.id FROM page AS p WHERE p.key IS NULL
+    UNION
+    SELECT w.id FROM keyless_scanned AS w
+    {{- end}}
 ), keyless_locked AS MATERIALIZED (
-    SELECT o.{{.ID}} AS id,{{if .PartitionKey}} o.{{.PartitionKey}} AS partition_key,{{end}}
+    SELECT {{template "idAndPartitionKey" .}},
            {{template "isClaimed" .}} AS reclaimed
     FROM {{.Table}} AS o
-    {{if .PartitionKey}}JOIN keyless AS u
-      ON o.{{.ID}} = u.id AND o.{{.PartitionKey}} = u.partition_key{{else}}WHERE o.{{.ID}} = ANY (ARRAY(SELECT u.id FROM keyless AS u)){{end}}
+    {{- if .PartitionKey}}
+    JOIN keyless AS u
+      ON o.{{.ID}} = u.id AND o.{{.PartitionKey}} = u.partition_key
+    {{- else}}
+    WHERE o.{{.ID}} = ANY (ARRAY(SELECT u.id FROM keyless AS u))
+    {{- end}}
       AND {{template "isStillClaimable" .}}
     FOR UPDATE OF o SKIP LOCKED
 ), prefixes AS MATERIALIZED (
     -- Per key, the unresolved rows from its first up to one that cannot be claimed, whatever their
     -- due times. The inner limit keeps this a lookup per key. The outer limit cuts by order, which
     -- leaves prefixes.
-    SELECT r.id AS id,{{if .PartitionKey}} r.partition_key AS partition_key,{{end}} r.key::text AS key, r.ordinal AS ordinal
+    {{- if .PartitionKey}}
+    SELECT r.id AS id, r.partition_key AS partition_key, r.key::text AS key, r.ordinal AS ordinal
+    {{- else}}
+    SELECT r.id AS id, r.key::text AS key, r.ordinal AS ordinal
+    {{- end}}
     FROM key_limits AS t
     CROSS JOIN LATERAL (
         SELECT n.*, bool_and(n.claimable) OVER (ORDER BY n.key, n.ordinal) AS follows
-        FROM (SELECT o.{{.ID}} AS id,{{if .PartitionKey}} o.{{.PartitionKey}} AS partition_key,{{end}} {{.OrderKey}} AS key, o.{{.Order}} AS ordinal,
+        FROM (SELECT {{template "idAndPartitionKey" .}}, {{.OrderKey}} AS key, o.{{.Order}} AS ordinal,
                      ({{template "isClaimable" .}}) IS TRUE AS claimable
               FROM {{.Table}} AS o
               WHERE {{.OrderKey}} >= t.key AND ({{.OrderKey}}, o.{{.Order}}) <= (t.key, t.upto)
@@ -139,11 +168,15 @@ WITH RECURSIVE page AS MATERIALIZED (
     LIMIT (SELECT {{.Limit}} - count(*) FROM keyless_locked)
 ), locked AS MATERIALIZED (
     -- Checks each row again: its last owner may have settled or renewed it during this statement.
-    SELECT o.{{.ID}} AS id,{{if .PartitionKey}} o.{{.PartitionKey}} AS partition_key,{{end}} ({{.OrderKey}})::text AS key, o.{{.Order}} AS ordinal,
+    SELECT {{template "idAndPartitionKey" .}}, ({{.OrderKey}})::text AS key, o.{{.Order}} AS ordinal,
            {{template "isClaimed" .}} AS reclaimed
     FROM {{.Table}} AS o
-    {{if .PartitionKey}}JOIN prefixes AS c
-      ON o.{{.ID}} = c.id AND o.{{.PartitionKey}} = c.partition_key{{else}}WHERE o.{{.ID}} = ANY (ARRAY(SELECT c.id FROM prefixes AS c)){{end}}
+    {{- if .PartitionKey}}
+    JOIN prefixes AS c
+      ON o.{{.ID}} = c.id AND o.{{.PartitionKey}} = c.partition_key
+    {{- else}}
+    WHERE o.{{.ID}} = ANY (ARRAY(SELECT c.id FROM prefixes AS c))
+    {{- end}}
       AND {{template "isStillClaimable" .}}
     FOR UPDATE OF o SKIP LOCKED
 ), skipped AS MATERIALIZED (
@@ -151,23 +184,36 @@ WITH RECURSIVE page AS MATERIALIZED (
     SELECT COALESCE(jsonb_object_agg(g.key, g.first), '{}') AS firsts
     FROM (SELECT c.key, min(c.ordinal) AS first
           FROM prefixes AS c
-          WHERE NOT COALESCE((SELECT jsonb_object_agg(l.id::text{{if .PartitionKey}} || ' '
-                                  || l.partition_key::text{{end}}, true) FROM locked AS l)
-                             ? (c.id::text{{if .PartitionKey}} || ' '
-                                  || c.partition_key::text{{end}}), false)
+          {{- if .PartitionKey}}
+          WHERE NOT COALESCE((SELECT jsonb_object_agg(l.id::text || ' ' || l.partition_key::text, true) FROM locked AS l)
+                             ? (c.id::text || ' ' || c.partition_key::text), false)
+          {{- else}}
+          WHERE NOT COALESCE((SELECT jsonb_object_agg(l.id::text, true) FROM locked AS l)
+                             ? (c.id::text), false)
+          {{- end}}
           GROUP BY c.key) AS g
 ), keyed AS MATERIALIZED (
-    SELECT l.id,{{if .PartitionKey}} l.partition_key,{{end}} l.reclaimed FROM locked AS l
+    {{- if .PartitionKey}}
+    SELECT l.id, l.partition_key, l.reclaimed FROM locked AS l
+    {{- else}}
+    SELECT l.id, l.reclaimed FROM locked AS l
+    {{- end}}
     WHERE COALESCE(((SELECT firsts FROM skipped) -> l.key)::int8 > l.ordinal, true)
-{{if .ListsOnly}}), candidate AS (
+{{- if .ListsOnly}}
+), candidate AS (
     SELECT * FROM keyless_locked UNION ALL SELECT * FROM keyed
 )
-{{template "listCandidates" .}}{{else -}}
+{{template "listCandidates" .}}
+{{- else}}
 ), taken AS (
 UPDATE {{.Table}} AS o
 SET {{template "claimColumns" .}}
-{{if .PartitionKey}}FROM (SELECT f.id, f.partition_key FROM keyless_locked AS f UNION ALL SELECT k.id, k.partition_key FROM keyed AS k) AS c
-WHERE o.{{.ID}} = c.id AND o.{{.PartitionKey}} = c.partition_key{{else}}WHERE o.{{.ID}} = ANY (ARRAY(SELECT f.id FROM keyless_locked AS f UNION ALL SELECT k.id FROM keyed AS k)){{end}}
+{{- if .PartitionKey}}
+FROM (SELECT f.id, f.partition_key FROM keyless_locked AS f UNION ALL SELECT k.id, k.partition_key FROM keyed AS k) AS c
+WHERE o.{{.ID}} = c.id AND o.{{.PartitionKey}} = c.partition_key
+{{- else}}
+WHERE o.{{.ID}} = ANY (ARRAY(SELECT f.id FROM keyless_locked AS f UNION ALL SELECT k.id FROM keyed AS k))
+{{- end}}
 RETURNING {{template "claimResult" .}},
           (SELECT CASE WHEN count(*) = {{.Limit}} AND NOT (SELECT congested FROM congestion)
                        THEN max(p.due) ELSE statement_timestamp() END FROM page AS p) AS watermark,
@@ -180,4 +226,5 @@ RETURNING {{template "claimResult" .}},
 SELECT t.*, w.key AS next_key,
        (SELECT congested FROM congestion) OR (SELECT count(*) FROM page) = {{.Limit}}
            AND NOT EXISTS (SELECT FROM keyless_locked) AND NOT EXISTS (SELECT FROM keyed) AS congested
-FROM next_scan AS w LEFT JOIN taken AS t ON true;{{end}}
+FROM next_scan AS w LEFT JOIN taken AS t ON true;
+{{- end}}

@@ -9,12 +9,20 @@ SELECT statement_timestamp() AS now, GREATEST((
       AND {{template "dueAt" .}} > statement_timestamp()
       AND {{template "dueAt" .}} <= (statement_timestamp() + '1 hour'::interval)
       AND {{template "isClaimed" .}}
-      AND {{if .ClaimToken}}left({{.TokenText}}, 8) IS DISTINCT FROM @config_hash::text{{else}}@count_all::bool{{end}}
+      {{- if .ClaimToken}}
+      AND left({{.TokenText}}, 8) IS DISTINCT FROM @config_hash::text
+      {{- else}}
+      AND @count_all::bool
+      {{- end}}
 ), (
     SELECT max(o.{{.LeaseTime}})
     FROM {{.Table}} AS o
     WHERE {{template "isSuspectedPoison" .}}
       AND o.{{.LeaseUntil}} > statement_timestamp()
       AND o.{{.LeaseUntil}} <= (statement_timestamp() + '1 hour'::interval)
-      AND {{if .ClaimToken}}left({{.TokenText}}, 8) IS DISTINCT FROM @config_hash::text{{else}}@count_all::bool{{end}}
+      {{- if .ClaimToken}}
+      AND left({{.TokenText}}, 8) IS DISTINCT FROM @config_hash::text
+      {{- else}}
+      AND @count_all::bool
+      {{- end}}
 )) AS until;

@@ -3,7 +3,7 @@
 -- database outage proves nothing.
 /* relayfleet:fail_poison */
 WITH candidate AS MATERIALIZED (
-    SELECT o.{{.ID}} AS id{{if .PartitionKey}}, o.{{.PartitionKey}} AS partition_key{{end}}
+    SELECT {{template "idAndPartitionKey" .}}
     FROM {{.Table}} AS o
     WHERE {{template "isSuspectedPoison" .}}
       AND o.{{.Counter}} >= @max_attempts::int8
@@ -16,8 +16,12 @@ WITH candidate AS MATERIALIZED (
 UPDATE {{.Table}} AS o
 SET {{.StatusColumn}} = {{.Failed}}, {{.LeaseUntil}} = NULL,
     {{- if .LastError}}
-    {{.LastError}} = left('abandoned: relays repeatedly crashed or recorded no outcome, the last one while publishing this event alone; it may have been published', {{.ErrorLength}}),{{end}}
+    {{.LastError}} = left('abandoned: relays repeatedly crashed or recorded no outcome, the last one while publishing this event alone; it may have been published', {{.ErrorLength}}),
+    {{- end}}
     {{.FailedTime}} = statement_timestamp()
 FROM candidate AS c
-WHERE o.{{.ID}} = c.id{{if .PartitionKey}} AND o.{{.PartitionKey}} = c.partition_key{{end}}
+WHERE o.{{.ID}} = c.id
+  {{- if .PartitionKey}}
+  AND o.{{.PartitionKey}} = c.partition_key
+  {{- end}}
 RETURNING o.{{.ID}}::text AS id, COALESCE(o.{{.EventID}}::text, '') AS event_id, {{.CounterOrZero}} AS attempts;

@@ -6,9 +6,11 @@ WITH candidate AS MATERIALIZED (
 UPDATE {{.Table}} AS o
 SET {{.StatusColumn}} = {{.Failed}}, {{.LeaseUntil}} = NULL,
     {{- if .Attempts}}
-    {{.Attempts}} = LEAST(COALESCE(o.{{.Attempts}}, 0), 32765) + 1,{{end}}
+    {{.Attempts}} = LEAST(COALESCE(o.{{.Attempts}}, 0), 32765) + 1,
+    {{- end}}
     {{- if .LastError}}
-    {{.LastError}} = left(@reason::text, {{.ErrorLength}}),{{end}}
+    {{.LastError}} = left(@reason::text, {{.ErrorLength}}),
+    {{- end}}
     {{.FailedTime}} = statement_timestamp()
 FROM candidate AS c
 WHERE {{template "isCandidate" .}};

@@ -2,7 +2,7 @@
 -- claims list their rows themselves, by a SELECT like this one in place of their UPDATE.
 /* relayfleet:refusing_suspects */
 WITH candidate AS MATERIALIZED (
-    SELECT o.{{.ID}} AS id{{if .PartitionKey}}, o.{{.PartitionKey}} AS partition_key{{end}}
+    SELECT {{template "idAndPartitionKey" .}}
     FROM {{.Table}} AS o
     WHERE {{template "isSuspectedPoison" .}}
       AND o.{{.LeaseUntil}} <= statement_timestamp()

@@ -3,10 +3,16 @@
 -- due time, and so their age.
 /* relayfleet:release */
 UPDATE {{.Table}} AS o
-SET {{if .InProgress}}{{.StatusColumn}} = {{.Ready}},{{end}} {{.LeaseUntil}} = NULL,
+SET
+    {{- if .InProgress}}
+    {{.StatusColumn}} = {{.Ready}},
+    {{- end}}
+    {{.LeaseUntil}} = NULL,
     {{- if .ClaimToken}}
-    {{.ClaimToken}} = NULL,{{end}}
+    {{.ClaimToken}} = NULL,
+    {{- end}}
     {{- if .Attempts}}
-    {{.Attempts}} = GREATEST(o.{{.Attempts}} - 1, 0),{{end}}
+    {{.Attempts}} = GREATEST(o.{{.Attempts}} - 1, 0),
+    {{- end}}
     {{.NextAttemptAt}} = CASE WHEN @due_now::bool THEN statement_timestamp() ELSE o.{{.NextAttemptAt}} END
 WHERE {{template "guard" .}};

@@ -2,9 +2,14 @@
 -- unknown, so they are found by the time at which their leases must end.
 /* relayfleet:release_lost_claim */
 UPDATE {{.Table}} AS o
-SET {{if .InProgress}}{{.StatusColumn}} = {{.Ready}},{{end}} {{.LeaseUntil}} = NULL,
+SET
+    {{- if .InProgress}}
+    {{.StatusColumn}} = {{.Ready}},
+    {{- end}}
+    {{.LeaseUntil}} = NULL,
     {{- if .Attempts}}
-    {{.Attempts}} = GREATEST(o.{{.Attempts}} - 1, 0),{{end}}
+    {{.Attempts}} = GREATEST(o.{{.Attempts}} - 1, 0),
+    {{- end}}
     {{.ClaimToken}} = NULL
 WHERE {{template "isQueued" .}}
   AND {{template "dueAt" .}} > (statement_timestamp() + @earliest::interval)

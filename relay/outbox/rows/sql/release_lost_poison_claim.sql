@@ -2,9 +2,14 @@
 -- index.
 /* relayfleet:release_lost_poison_claim */
 UPDATE {{.Table}} AS o
-SET {{if .InProgress}}{{.StatusColumn}} = {{.Ready}},{{end}} {{.LeaseUntil}} = NULL,
+SET
+    {{- if .InProgress}}
+    {{.StatusColumn}} = {{.Ready}},
+    {{- end}}
+    {{.LeaseUntil}} = NULL,
     {{- if .Attempts}}
-    {{.Attempts}} = GREATEST(o.{{.Attempts}} - 1, 0),{{end}}
+    {{.Attempts}} = GREATEST(o.{{.Attempts}} - 1, 0),
+    {{- end}}
     {{.ClaimToken}} = NULL
 WHERE {{template "isSuspectedPoison" .}}
   AND o.{{.LeaseUntil}} > (statement_timestamp() + @earliest::interval)

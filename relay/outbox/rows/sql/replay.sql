@@ -6,18 +6,28 @@ WITH replayed AS (
     UPDATE {{.Table}} AS o
     SET {{.StatusColumn}} = {{.Ready}}, {{.LeaseUntil}} = NULL,
         {{- if .Generation}}
-        {{.Generation}} = COALESCE(o.{{.Generation}}, 0) + 1,{{end}}
+        {{.Generation}} = COALESCE(o.{{.Generation}}, 0) + 1,
+        {{- end}}
         {{- if .ClaimToken}}
-        {{.ClaimToken}} = NULL,{{end}}
+        {{.ClaimToken}} = NULL,
+        {{- end}}
         {{- if .Attempts}}
-        {{.Attempts}} = 0,{{end}}
+        {{.Attempts}} = 0,
+        {{- end}}
         {{- if .FailedAt}}
-        {{.FailedAt}} = NULL,{{end}}
+        {{.FailedAt}} = NULL,
+        {{- end}}
         {{- if .SentAt}}
-        {{.SentAt}} = {{.SentBlank}},{{end}}
+        {{.SentAt}} = {{.SentBlank}},
+        {{- end}}
         {{.NextAttemptAt}} = statement_timestamp()
-    WHERE o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{template "andInPartitions" .}}
-      AND (o.{{.Status}}::text || '') = {{if .Republish}}{{.Sent}}{{else}}{{.Failed}}{{end}}
+    WHERE o.{{.ID}} = ANY (@ids::{{.IDType}}[])
+      {{- template "andInPartitions" .}}
+      {{- if .Republish}}
+      AND (o.{{.Status}}::text || '') = {{.Sent}}
+      {{- else}}
+      AND (o.{{.Status}}::text || '') = {{.Failed}}
+      {{- end}}
       AND (o.{{.ReplayTime}} < @before::timestamptz) IS NOT FALSE
       AND {{template "isNotReplayed" .}}
     {{template "recordReplayed" .}};

@@ -6,7 +6,7 @@
 /* relayfleet:retention */
 DELETE FROM {{.Table}} AS o
 USING (
-    SELECT o.{{.ID}} AS id{{if .PartitionKey}}, o.{{.PartitionKey}} AS partition_key{{end}}
+    SELECT {{template "idAndPartitionKey" .}}
     FROM {{.Table}} AS o
     WHERE o.{{.Status}} = ANY ({{.Deletable}})
       AND o.{{.Status}} <> ALL ({{.Unpublished}}){{template "andInFilter" .}}
@@ -18,4 +18,7 @@ USING (
     LIMIT {{.Limit}}
     FOR UPDATE SKIP LOCKED
 ) AS d
-WHERE o.{{.ID}} = ANY (ARRAY[d.id]){{if .PartitionKey}} AND o.{{.PartitionKey}} = ANY (ARRAY[d.partition_key]){{end}};
+WHERE o.{{.ID}} = ANY (ARRAY[d.id])
+  {{- if .PartitionKey}}
+  AND o.{{.PartitionKey}} = ANY (ARRAY[d.partition_key])
+  {{- end}};

@@ -6,8 +6,10 @@ SELECT EXISTS (
     SELECT FROM {{.Table}} AS o
     WHERE {{template "isUnresolved" .}}
       AND o.{{.Order}} > {{template "sequencePosition" .}}
-){{if .Halt}} OR EXISTS (
+{{- if .Halt}}
+) OR EXISTS (
     SELECT FROM {{.Table}} AS o
     WHERE {{template "isFailed" .}}
       AND o.{{.Order}} > {{template "sequencePosition" .}}
-){{end}};
+{{- end}}
+);

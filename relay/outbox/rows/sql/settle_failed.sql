@@ -4,6 +4,7 @@
 UPDATE {{.Table}} AS o
 SET {{.StatusColumn}} = {{.Failed}}, {{.LeaseUntil}} = NULL,
     {{- if .LastError}}
-    {{.LastError}} = left(@reasons::jsonb ->> o.{{.ID}}::text, {{.ErrorLength}}),{{end}}
+    {{.LastError}} = left(@reasons::jsonb ->> o.{{.ID}}::text, {{.ErrorLength}}),
+    {{- end}}
     {{.FailedTime}} = statement_timestamp()
 WHERE {{template "guard" .}};

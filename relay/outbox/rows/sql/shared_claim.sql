@@ -2,14 +2,18 @@
 {{define "claimColumns" -}}
 {{.LeaseUntil}} = statement_timestamp() + @lease::interval
     {{- if .InProgress}},
-    {{.StatusColumn}} = {{.InProgress}}{{end}}
+    {{.StatusColumn}} = {{.InProgress}}
+    {{- end}}
     {{- if .Generation}},
-    {{.Generation}} = COALESCE(o.{{.Generation}}, 0) + 1{{end}}
+    {{.Generation}} = COALESCE(o.{{.Generation}}, 0) + 1
+    {{- end}}
     {{- if .Attempts}},
     {{.Attempts}} = LEAST(COALESCE(o.{{.Attempts}}, 0), 32766)
-        + (CASE WHEN {{template "expiredInOutage" .}} THEN 0 ELSE 1 END){{end}}
+        + (CASE WHEN {{template "expiredInOutage" .}} THEN 0 ELSE 1 END)
+    {{- end}}
     {{- if .ClaimToken}},
-    {{.ClaimToken}} = (SELECT @token::text::{{.TokenType}}){{end}}
+    {{.ClaimToken}} = (SELECT @token::text::{{.TokenType}})
+    {{- end}}
 {{- end}}
 
 -- The result of a claim. due is the row's next attempt time, which a release keeps. That is so even
@@ -24,15 +28,30 @@ o.{{.ID}} AS id, {{.GenerationOrZero}} AS generation, {{.CounterOrZero}} AS atte
 {{define "andFirstOfItsKey" -}}
 {{if .ByKey}}
       AND (SELECT true FROM {{.Table}} AS e
-           WHERE {{.EarlierKey}} = {{.OrderKey}} AND e.{{.Order}} < o.{{.Order}} AND e.{{.Status}} = ANY ({{.ReadyOrInProgress}}){{if .InFilter}} AND e.{{.InFilter}}{{end}}
+           WHERE {{.EarlierKey}} = {{.OrderKey}} AND e.{{.Order}} < o.{{.Order}}
+             AND e.{{.Status}} = ANY ({{.ReadyOrInProgress}})
+             {{- if .InFilter}}
+             AND e.{{.InFilter}}
+             {{- end}}
            ORDER BY {{.EarlierKey}} DESC, e.{{.Order}} DESC LIMIT 1) IS NULL
-      {{- if .Halt}}
+{{- end}}
+{{- if and .ByKey .Halt}}
       AND NOT EXISTS (SELECT FROM {{.Table}} AS e
-                      WHERE {{.EarlierKey}} = {{.OrderKey}} AND e.{{.Order}} < o.{{.Order}} AND e.{{.Status}} = {{.Failed}}{{if .InFilter}} AND e.{{.InFilter}}{{end}}){{end}}{{end}}
+                      WHERE {{.EarlierKey}} = {{.OrderKey}} AND e.{{.Order}} < o.{{.Order}}
+                        AND e.{{.Status}} = {{.Failed}}
+                        {{- if .InFilter}}
+                        AND e.{{.InFilter}}
+                        {{- end}})
+{{- end}}
 {{- end}}
 
 -- The rows that a claim may read.
 {{define "isOfClaim" -}}
-{{if .ClaimToken}}o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{template "andInPartitions" .}}
-  AND o.{{.ClaimToken}} = (SELECT @fence::text::{{.TokenType}}){{else}}{{template "guard" .}}{{end}}
+{{if .ClaimToken -}}
+  o.{{.ID}} = ANY (@ids::{{.IDType}}[])
+  {{- template "andInPartitions" .}}
+  AND o.{{.ClaimToken}} = (SELECT @fence::text::{{.TokenType}})
+{{- else -}}
+  {{template "guard" .}}
+{{- end}}
 {{- end}}

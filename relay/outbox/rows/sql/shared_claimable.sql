@@ -1,6 +1,10 @@
 -- A table without an in-progress status marks a claim by its token alone.
 {{define "isClaimed" -}}
-{{if .InProgress}}o.{{.Status}} = {{.InProgress}}{{else}}o.{{.ClaimToken}} IS NOT NULL{{end}}
+{{if .InProgress -}}
+    o.{{.Status}} = {{.InProgress}}
+{{- else -}}
+    o.{{.ClaimToken}} IS NOT NULL
+{{- end}}
 {{- end}}
 
 {{define "isUnresolved" -}}
@@ -20,14 +24,30 @@ o.{{.Status}} = {{.Failed}}{{template "andInFilter" .}}
 -- that is claimed for the second time or later is left out. It is a suspected poison event once
 -- that lease expires.
 {{define "isQueued" -}}
-{{template "isUnresolved" .}}{{if .Counter}}
-      AND ({{if .InProgress}}o.{{.Status}} <> {{.InProgress}}{{else}}o.{{.ClaimToken}} IS NULL{{end}} OR o.{{.Counter}} < 2){{end}}{{template "andNotPassedOver" .}}
+{{template "isUnresolved" .}}
+{{- if and .Counter .InProgress}}
+      AND (o.{{.Status}} <> {{.InProgress}} OR o.{{.Counter}} < 2)
+{{- else if .Counter}}
+      AND (o.{{.ClaimToken}} IS NULL OR o.{{.Counter}} < 2)
+{{- end}}
+      {{- template "andNotPassedOver" .}}
 {{- end}}
 
 -- The predicate of the suspects index.
 {{define "isSuspectedPoison" -}}
-{{if .Counter}}o.{{.Status}} = {{if .InProgress}}{{.InProgress}}{{else}}{{.Ready}} AND o.{{.ClaimToken}} IS NOT NULL{{end}}
-      AND o.{{.Counter}} >= 2{{template "andInFilter" .}}{{template "andNotPassedOver" .}}{{else}}false{{end}}
+{{if and .Counter .InProgress -}}
+      o.{{.Status}} = {{.InProgress}}
+      AND o.{{.Counter}} >= 2
+      {{- template "andInFilter" .}}
+      {{- template "andNotPassedOver" .}}
+{{- else if .Counter -}}
+      o.{{.Status}} = {{.Ready}} AND o.{{.ClaimToken}} IS NOT NULL
+      AND o.{{.Counter}} >= 2
+      {{- template "andInFilter" .}}
+      {{- template "andNotPassedOver" .}}
+{{- else -}}
+      false
+{{- end}}
 {{- end}}
 
 {{define "isClaimable" -}}
@@ -52,7 +72,12 @@ COALESCE({{template "dueAt" .}} > statement_timestamp() AND ({{template "isClaim
 {{- end}}
 
 {{define "isReplayable" -}}
-o.{{.Status}} = {{if .Republish}}{{.Sent}}{{else}}{{.Failed}}{{end}}{{template "andInFilter" .}}
+{{if .Republish -}}
+    o.{{.Status}} = {{.Sent}}
+{{- else -}}
+    o.{{.Status}} = {{.Failed}}
+{{- end}}
+{{- template "andInFilter" .}}
 {{- end}}
 
 -- The rows that wait behind number k.number of key k.key.
@@ -76,7 +101,11 @@ SELECT FROM {{.Table}} AS o
 {{- end}}
 
 {{define "failedColumns" -}}
-{{.StatusColumn}} = {{.Failed}}, {{.LeaseUntil}} = NULL,{{if .ClaimToken}} {{.ClaimToken}} = NULL,{{end}} {{.FailedTime}} = statement_timestamp()
+{{.StatusColumn}} = {{.Failed}}, {{.LeaseUntil}} = NULL,
+        {{- if .ClaimToken}}
+        {{.ClaimToken}} = NULL,
+        {{- end}}
+        {{.FailedTime}} = statement_timestamp()
 {{- end}}
 
 -- Lets a relay recognise a row in its next sample of the backlog, whatever the type of the id.

@@ -6,11 +6,13 @@ SELECT k.id, k.due FROM (
         SELECT DISTINCT ON ({{.OrderKey}}) {{template "idAndDueTime" .}}, {{.OrderKey}} AS key, o.{{.Order}} AS number
         FROM {{.Table}} AS o
         WHERE {{template "isUnresolved" .}} AND {{.OrderKey}} IS NOT NULL AND {{template "mayBeFromTheStart" .}}
-        ORDER BY {{.OrderKey}}, o.{{.Order}}) AS k{{if .Halt}}
+        ORDER BY {{.OrderKey}}, o.{{.Order}}) AS k
+    {{- if .Halt}}
     WHERE (k.number > (
         SELECT o.{{.Order}} FROM {{.Table}} AS o
         WHERE {{template "isFailed" .}} AND {{.OrderKey}} BETWEEN k.key AND k.key
-        ORDER BY {{.OrderKey}}, o.{{.Order}} LIMIT 1)) IS NOT TRUE{{end}}
+        ORDER BY {{.OrderKey}}, o.{{.Order}} LIMIT 1)) IS NOT TRUE
+    {{- end}}
     UNION ALL
     SELECT {{template "idAndDueTime" .}} FROM {{.Table}} AS o
     WHERE {{template "isUnresolved" .}} AND {{.OrderKey}} IS NULL AND {{template "mayBeFromTheStart" .}}
@@ -36,8 +38,15 @@ o.{{.ID}} AS id, CASE WHEN {{template "isClaimed" .}} THEN '-infinity' ELSE o.{{
 -- not be before the start. The time covers updates by the user, and claims that were released
 -- without a trace. IS TRUE keeps the planner on the indexes of unpublished rows.
 {{define "mayBeFromTheStart" -}}
-{{if .OrderIsInteger}}(o.{{.Order}} <= @highest::int8) IS TRUE{{else -}}
-(age(o.xmin) NOT BETWEEN 0 AND age(@next_transaction::xid) OR {{template "isClaimed" .}}
+{{if .OrderIsInteger -}}
+          (o.{{.Order}} <= @highest::int8) IS TRUE
+{{- else -}}
+          (age(o.xmin) NOT BETWEEN 0 AND age(@next_transaction::xid) OR {{template "isClaimed" .}}
            OR {{.AttemptsOrZero}} > 0 OR {{.GenerationOrZero}} > 0
-           OR {{if .HasCreated}}{{.CreatedOrNull}}{{else}}o.{{.DueTime}}{{end}} BETWEEN {{.UnsetUntil}} AND @start::timestamptz) IS TRUE{{end}}
+           {{- if .HasCreated}}
+           OR {{.CreatedOrNull}} BETWEEN {{.UnsetUntil}} AND @start::timestamptz) IS TRUE
+           {{- else}}
+           OR o.{{.DueTime}} BETWEEN {{.UnsetUntil}} AND @start::timestamptz) IS TRUE
+           {{- end}}
+{{- end}}
 {{- end}}

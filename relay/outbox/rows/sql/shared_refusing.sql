@@ -7,11 +7,15 @@ concat(o.tableoid, o.ctid, o.xmin)
 -- Skips the rows that are known to make claims fail. The jsonb object serves as a hash set.
 {{define "andNotPassedOver" -}}
 {{if .PassesOver}}
-      AND NOT (SELECT @passed_over::text::jsonb) ? {{template "rowVersion" .}}{{end}}
+      AND NOT (SELECT @passed_over::text::jsonb) ? {{template "rowVersion" .}}
+{{- end}}
 {{- end}}
 
 {{define "isCandidate" -}}
-o.{{.ID}} = c.id{{if .PartitionKey}} AND o.{{.PartitionKey}} = c.partition_key{{end}}
+o.{{.ID}} = c.id
+  {{- if .PartitionKey}}
+  AND o.{{.PartitionKey}} = c.partition_key
+  {{- end}}
 {{- end}}
 
 -- Ends a claim that only lists its rows. The id is for the log, so it is escaped.
@@ -23,7 +27,7 @@ FROM candidate AS c JOIN {{.Table}} AS o ON {{template "isCandidate" .}};
 
 -- The listed rows that have not changed since.
 {{define "listedRows" -}}
-SELECT o.{{.ID}} AS id{{if .PartitionKey}}, o.{{.PartitionKey}} AS partition_key{{end}}
+SELECT {{template "idAndPartitionKey" .}}
     FROM {{.Table}} AS o
     WHERE o.ctid = ANY (@tids::text[]::tid[]) AND {{template "rowVersion" .}} = ANY (@versions::text[])
     FOR UPDATE SKIP LOCKED

@@ -4,7 +4,10 @@
 -- and not as a write of the old one.
 /* relayfleet:take_back */
 UPDATE {{.Table}} AS o
-SET {{if .Generation}}{{.Generation}} = o.{{.Generation}} + (o.{{.LeaseUntil}} <= statement_timestamp())::int4,
-    {{end}}{{.ClaimToken}} = @token::text::{{.TokenType}}
+SET
+    {{- if .Generation}}
+    {{.Generation}} = o.{{.Generation}} + (o.{{.LeaseUntil}} <= statement_timestamp())::int4,
+    {{- end}}
+    {{.ClaimToken}} = @token::text::{{.TokenType}}
 WHERE {{template "isSuspectedPoison" .}}
   AND o.{{.ClaimToken}} = @isolated_token::text::{{.TokenType}};

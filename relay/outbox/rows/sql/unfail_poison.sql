@@ -4,11 +4,14 @@
 UPDATE {{.Table}} AS o
 SET {{.StatusColumn}} = {{.Ready}}, {{.ClaimToken}} = NULL, {{.Attempts}} = 0,
     {{- if .Generation}}
-    {{.Generation}} = o.{{.Generation}} + 1,{{end}}
+    {{.Generation}} = o.{{.Generation}} + 1,
+    {{- end}}
     {{- if .FailedAt}}
-    {{.FailedAt}} = NULL,{{end}}
+    {{.FailedAt}} = NULL,
+    {{- end}}
     {{- if .LastError}}
-    {{.LastError}} = NULL,{{end}}
+    {{.LastError}} = NULL,
+    {{- end}}
     {{.NextAttemptAt}} = statement_timestamp()
 WHERE {{template "isFailed" .}}
   AND o.{{.FailedTime}} >= statement_timestamp() - @age::interval

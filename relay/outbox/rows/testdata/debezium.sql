@@ -79,8 +79,8 @@ SELECT statement_timestamp() AS sampled_at,
 /* relayfleet:backlog_capacity */
 SELECT pg_total_relation_size('"public"."outboxevent"'::regclass)
            + (SELECT COALESCE(sum(pg_total_relation_size(t.relid)), 0)::int8
-                                   FROM pg_partition_tree('"public"."outboxevent"'::regclass) AS t
-                                   WHERE t.relid <> '"public"."outboxevent"'::regclass) AS table_bytes,
+              FROM pg_partition_tree('"public"."outboxevent"'::regclass) AS t
+              WHERE t.relid <> '"public"."outboxevent"'::regclass) AS table_bytes,
        LEAST(current_setting('max_connections')::int8
                  - current_setting('superuser_reserved_connections')::int8
                  - COALESCE(current_setting('reserved_connections', true), '0')::int8
@@ -182,9 +182,10 @@ WITH head AS MATERIALIZED (
     FOR UPDATE SKIP LOCKED
 )
 UPDATE ONLY "public"."outboxevent" AS o
-SET "generation" = COALESCE(o."generation", 0) + 1,
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange)
-          THEN 0 ELSE 1 END),
+SET
+    "generation" = COALESCE(o."generation", 0) + 1,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766)
+        + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange) THEN 0 ELSE 1 END),
     "claim_token" = (CASE WHEN (SELECT count(*) FROM candidate) = 1
         THEN @isolated_token::text ELSE @token::text END)::uuid,
     "lease_until" = statement_timestamp() + @lease::interval
@@ -314,7 +315,9 @@ WITH locked AS MATERIALIZED (
     FOR NO KEY UPDATE OF o SKIP LOCKED
 ), replayed AS (
     UPDATE ONLY "public"."outboxevent" AS o
-    SET "status" = 'FAILED', "lease_until" = NULL, "claim_token" = NULL, "failed_at" = statement_timestamp(),
+    SET "status" = 'FAILED', "lease_until" = NULL,
+        "claim_token" = NULL,
+        "failed_at" = statement_timestamp(),
         "last_error" = left('marked as FAILED on request, because of its topic', 500)
     FROM locked AS c
     WHERE o."id" = ANY (ARRAY[c.id])
@@ -367,7 +370,8 @@ FROM (
 /* relayfleet:read_key */
 SELECT o."id"::text AS event_id,
        CASE WHEN octet_length(o."aggregateid"::text) <= @max_bytes::int8 THEN o."aggregateid"::text END AS key,
-       pg_column_compression(o."payload") IS NOT NULL OR false AS compressed
+       pg_column_compression(o."payload") IS NOT NULL OR
+       false AS compressed
 FROM ONLY "public"."outboxevent" AS o
 WHERE o."id" = ANY (@ids::uuid[])
   AND o."claim_token" = (SELECT @fence::text::uuid);
@@ -440,7 +444,9 @@ RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 A
 
 /* relayfleet:release */
 UPDATE ONLY "public"."outboxevent" AS o
-SET "status" = 'READY', "lease_until" = NULL,
+SET
+    "status" = 'READY',
+    "lease_until" = NULL,
     "claim_token" = NULL,
     "attempts" = GREATEST(o."attempts" - 1, 0),
     "next_attempt_at" = CASE WHEN @due_now::bool THEN statement_timestamp() ELSE o."next_attempt_at" END
@@ -456,7 +462,9 @@ WHERE o."id" = ANY (@ids::uuid[])
 
 /* relayfleet:release_lost_claim */
 UPDATE ONLY "public"."outboxevent" AS o
-SET "status" = 'READY', "lease_until" = NULL,
+SET
+    "status" = 'READY',
+    "lease_until" = NULL,
     "attempts" = GREATEST(o."attempts" - 1, 0),
     "claim_token" = NULL
 WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
@@ -469,7 +477,9 @@ WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
 
 /* relayfleet:release_lost_poison_claim */
 UPDATE ONLY "public"."outboxevent" AS o
-SET "status" = 'READY', "lease_until" = NULL,
+SET
+    "status" = 'READY',
+    "lease_until" = NULL,
     "attempts" = GREATEST(o."attempts" - 1, 0),
     "claim_token" = NULL
 WHERE o."status" = 'INPROGRESS'
@@ -667,7 +677,9 @@ WHERE o."id" = ANY (@ids::uuid[])
 
 /* relayfleet:settle_retry */
 UPDATE ONLY "public"."outboxevent" AS o
-SET "status" = 'READY', "lease_until" = NULL,
+SET
+    "status" = 'READY',
+    "lease_until" = NULL,
     "claim_token" = NULL,
     "last_error" = left(@reasons::jsonb ->> o."id"::text, 500),
     "next_attempt_at" = clock_timestamp() + (
@@ -698,7 +710,8 @@ WHERE o."id" = ANY (@ids::uuid[])
 
 /* relayfleet:take_back */
 UPDATE ONLY "public"."outboxevent" AS o
-SET "generation" = o."generation" + (o."lease_until" <= statement_timestamp())::int4,
+SET
+    "generation" = o."generation" + (o."lease_until" <= statement_timestamp())::int4,
     "claim_token" = @token::text::uuid
 WHERE o."status" = 'INPROGRESS'
       AND o."attempts" >= 2

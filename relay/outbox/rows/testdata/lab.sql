@@ -77,8 +77,8 @@ SELECT statement_timestamp() AS sampled_at,
 /* relayfleet:backlog_capacity */
 SELECT pg_total_relation_size('"public"."outbox_lab"'::regclass)
            + (SELECT COALESCE(sum(pg_total_relation_size(t.relid)), 0)::int8
-                                   FROM pg_partition_tree('"public"."outbox_lab"'::regclass) AS t
-                                   WHERE t.relid <> '"public"."outbox_lab"'::regclass) AS table_bytes,
+              FROM pg_partition_tree('"public"."outbox_lab"'::regclass) AS t
+              WHERE t.relid <> '"public"."outbox_lab"'::regclass) AS table_bytes,
        LEAST(current_setting('max_connections')::int8
                  - current_setting('superuser_reserved_connections')::int8
                  - COALESCE(current_setting('reserved_connections', true), '0')::int8
@@ -177,9 +177,8 @@ WITH head AS MATERIALIZED (
     FOR UPDATE SKIP LOCKED
 )
 UPDATE ONLY "public"."outbox_lab" AS o
-SET "generation" = COALESCE(o."generation", 0) + 1,
-    
-    
+SET
+    "generation" = COALESCE(o."generation", 0) + 1,
     "lease_until" = statement_timestamp() + @lease::interval
 FROM candidate AS c
 WHERE o."id" = c.id
@@ -329,7 +328,9 @@ RETURNING o."id" AS id, o."generation"::int8 AS generation, o."generation"::int8
 
 /* relayfleet:release */
 UPDATE ONLY "public"."outbox_lab" AS o
-SET "status" = 'READY', "lease_until" = NULL,
+SET
+    "status" = 'READY',
+    "lease_until" = NULL,
     "next_attempt_at" = CASE WHEN @due_now::bool THEN statement_timestamp() ELSE o."next_attempt_at" END
 WHERE o."id" = ANY (@ids::int8[])
   AND ((o."id", o."generation") = ANY (
@@ -390,7 +391,9 @@ WHERE o."id" = ANY (@ids::int8[]);
 
 /* relayfleet:settle_retry */
 UPDATE ONLY "public"."outbox_lab" AS o
-SET "status" = 'READY', "lease_until" = NULL,
+SET
+    "status" = 'READY',
+    "lease_until" = NULL,
     "next_attempt_at" = clock_timestamp() + (
         (@delays::jsonb ->> o."id"::text)::float8 * '1 microsecond'::interval)
 WHERE o."id" = ANY (@ids::int8[])

@@ -79,8 +79,8 @@ SELECT statement_timestamp() AS sampled_at,
 /* relayfleet:backlog_capacity */
 SELECT pg_total_relation_size('"public"."outbox"'::regclass)
            + (SELECT COALESCE(sum(pg_total_relation_size(t.relid)), 0)::int8
-                                   FROM pg_partition_tree('"public"."outbox"'::regclass) AS t
-                                   WHERE t.relid <> '"public"."outbox"'::regclass) AS table_bytes,
+              FROM pg_partition_tree('"public"."outbox"'::regclass) AS t
+              WHERE t.relid <> '"public"."outbox"'::regclass) AS table_bytes,
        LEAST(current_setting('max_connections')::int8
                  - current_setting('superuser_reserved_connections')::int8
                  - COALESCE(current_setting('reserved_connections', true), '0')::int8
@@ -122,7 +122,8 @@ SELECT count(*) FROM (
 
 /* relayfleet:claim */
 WITH candidate AS MATERIALIZED (
-    SELECT o."id" AS id, o."event_id" AS partition_key,
+    SELECT o."id" AS id,
+           o."event_id" AS partition_key,
            (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due,
            o."status" = 'INPROGRESS' AS reclaimed
     FROM "public"."outbox" AS o
@@ -184,14 +185,16 @@ WITH head AS MATERIALIZED (
     FOR UPDATE SKIP LOCKED
 )
 UPDATE "public"."outbox" AS o
-SET "generation" = COALESCE(o."generation", 0) + 1,
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange)
-          THEN 0 ELSE 1 END),
+SET
+    "generation" = COALESCE(o."generation", 0) + 1,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766)
+        + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange) THEN 0 ELSE 1 END),
     "claim_token" = (CASE WHEN (SELECT count(*) FROM candidate) = 1
         THEN @isolated_token::text ELSE @token::text END)::uuid,
     "lease_until" = statement_timestamp() + @lease::interval
 FROM candidate AS c
-WHERE o."id" = c.id AND o."event_id" = c.partition_key
+WHERE o."id" = c.id
+  AND o."event_id" = c.partition_key
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
           COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
@@ -295,7 +298,8 @@ SET "status" = 'FAILED', "lease_until" = NULL,
     "last_error" = left('abandoned: relays repeatedly crashed or recorded no outcome, the last one while publishing this event alone; it may have been published', 500),
     "failed_at" = statement_timestamp()
 FROM candidate AS c
-WHERE o."id" = c.id AND o."event_id" = c.partition_key
+WHERE o."id" = c.id
+  AND o."event_id" = c.partition_key
 RETURNING o."id"::text AS id, COALESCE(o."event_id"::text, '') AS event_id, o."attempts"::int8 AS attempts;
 
 /* relayfleet:foreign_keys */
@@ -328,10 +332,13 @@ WITH locked AS MATERIALIZED (
     FOR NO KEY UPDATE OF o SKIP LOCKED
 ), replayed AS (
     UPDATE "public"."outbox" AS o
-    SET "status" = 'FAILED', "lease_until" = NULL, "claim_token" = NULL, "failed_at" = statement_timestamp(),
+    SET "status" = 'FAILED', "lease_until" = NULL,
+        "claim_token" = NULL,
+        "failed_at" = statement_timestamp(),
         "last_error" = left('marked as FAILED on request, because of its topic', 500)
     FROM locked AS c
-    WHERE o."id" = ANY (ARRAY[c.id]) AND o."event_id" = ANY (ARRAY[c.partition_key])
+    WHERE o."id" = ANY (ARRAY[c.id])
+      AND o."event_id" = ANY (ARRAY[c.partition_key])
     RETURNING o."id" AS id, o."event_id"::text AS partition, COALESCE(o."event_id"::text, o."id"::text) AS event, c.error
 ), recorded AS (
     INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error)
@@ -435,7 +442,8 @@ SET "status" = 'FAILED', "lease_until" = NULL,
     "last_error" = left(@reason::text, 500),
     "failed_at" = statement_timestamp()
 FROM candidate AS c
-WHERE o."id" = c.id AND o."event_id" = c.partition_key;
+WHERE o."id" = c.id
+  AND o."event_id" = c.partition_key;
 
 /* relayfleet:refusing_suspects */
 WITH candidate AS MATERIALIZED (
@@ -449,7 +457,8 @@ WITH candidate AS MATERIALIZED (
 )
 SELECT o.ctid::text AS tid, concat(o.tableoid, o.ctid, o.xmin) AS version,
        left(encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape'), 256) AS id
-FROM candidate AS c JOIN "public"."outbox" AS o ON o."id" = c.id AND o."event_id" = c.partition_key;
+FROM candidate AS c JOIN "public"."outbox" AS o ON o."id" = c.id
+  AND o."event_id" = c.partition_key;
 
 /* relayfleet:refusing_trial */
 WITH candidate AS MATERIALIZED (
@@ -466,13 +475,16 @@ SET "lease_until" = statement_timestamp() + @lease::interval,
         + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange) THEN 0 ELSE 1 END),
     "claim_token" = (SELECT @token::text::uuid)
 FROM candidate AS c
-WHERE o."id" = c.id AND o."event_id" = c.partition_key
+WHERE o."id" = c.id
+  AND o."event_id" = c.partition_key
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
           COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition, pg_current_xact_id()::xid AS version;
 
 /* relayfleet:release */
 UPDATE "public"."outbox" AS o
-SET "status" = 'READY', "lease_until" = NULL,
+SET
+    "status" = 'READY',
+    "lease_until" = NULL,
     "claim_token" = NULL,
     "attempts" = GREATEST(o."attempts" - 1, 0),
     "next_attempt_at" = CASE WHEN @due_now::bool THEN statement_timestamp() ELSE o."next_attempt_at" END
@@ -494,7 +506,9 @@ WHERE o."id" = ANY (@ids::int8[])
 
 /* relayfleet:release_lost_claim */
 UPDATE "public"."outbox" AS o
-SET "status" = 'READY', "lease_until" = NULL,
+SET
+    "status" = 'READY',
+    "lease_until" = NULL,
     "attempts" = GREATEST(o."attempts" - 1, 0),
     "claim_token" = NULL
 WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
@@ -507,7 +521,9 @@ WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
 
 /* relayfleet:release_lost_poison_claim */
 UPDATE "public"."outbox" AS o
-SET "status" = 'READY', "lease_until" = NULL,
+SET
+    "status" = 'READY',
+    "lease_until" = NULL,
     "attempts" = GREATEST(o."attempts" - 1, 0),
     "claim_token" = NULL
 WHERE o."status" = 'INPROGRESS'
@@ -684,7 +700,8 @@ USING (
     LIMIT 1000
     FOR UPDATE SKIP LOCKED
 ) AS d
-WHERE o."id" = ANY (ARRAY[d.id]) AND o."event_id" = ANY (ARRAY[d.partition_key]);
+WHERE o."id" = ANY (ARRAY[d.id])
+  AND o."event_id" = ANY (ARRAY[d.partition_key]);
 
 /* relayfleet:row_states */
 SELECT o."id" AS id, o."event_id"::text AS partition, o."status"::text AS status,
@@ -736,7 +753,9 @@ WHERE o."id" = ANY (@ids::int8[])
 
 /* relayfleet:settle_retry */
 UPDATE "public"."outbox" AS o
-SET "status" = 'READY', "lease_until" = NULL,
+SET
+    "status" = 'READY',
+    "lease_until" = NULL,
     "claim_token" = NULL,
     "last_error" = left(@reasons::jsonb ->> o."id"::text, 500),
     "next_attempt_at" = clock_timestamp() + (
@@ -779,7 +798,8 @@ WHERE o."id" = ANY (@ids::int8[])
 
 /* relayfleet:take_back */
 UPDATE "public"."outbox" AS o
-SET "generation" = o."generation" + (o."lease_until" <= statement_timestamp())::int4,
+SET
+    "generation" = o."generation" + (o."lease_until" <= statement_timestamp())::int4,
     "claim_token" = @token::text::uuid
 WHERE o."status" = 'INPROGRESS'
       AND o."attempts" >= 2

@@ -6,10 +6,12 @@ LEFT JOIN (
         SELECT o."id"::text AS id, (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
                true
       AND (SELECT true FROM "public"."outbox" AS e
-           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = ANY ('{"READY","INPROGRESS"}')
+           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id"
+             AND e."status" = ANY ('{"READY","INPROGRESS"}')
            ORDER BY hashtextextended(e."key"::text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
       AND NOT EXISTS (SELECT FROM "public"."outbox" AS e
-                      WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = 'FAILED') AS is_eligible,
+                      WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id"
+                        AND e."status" = 'FAILED') AS is_eligible,
                row_number() OVER (ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id" ROWS UNBOUNDED PRECEDING) AS nth
         FROM "public"."outbox" AS o
         WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
@@ -126,7 +128,8 @@ WITH RECURSIVE due AS MATERIALIZED (
         ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1
     ) AS halt ON halt.key = h.key AND halt.ordinal < h.ordinal
-    WHERE NOT h.delayed AND halt.key IS NULL
+    WHERE NOT h.delayed
+      AND halt.key IS NULL
     LIMIT 101
 )
 SELECT LEAST((SELECT min(d.since) FROM due AS d WHERE NOT d.blocked),
@@ -166,14 +169,16 @@ WITH RECURSIVE page AS MATERIALIZED (
       AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
       AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp() AS claimable
         FROM "public"."outbox" AS o
-        WHERE hashtextextended(o."key"::text, 0) >= k.key AND (hashtextextended(o."key"::text, 0), o."id") <= (k.key, 9223372036854775807) AND o."status" = ANY ('{"READY","INPROGRESS"}')
+        WHERE hashtextextended(o."key"::text, 0) >= k.key AND (hashtextextended(o."key"::text, 0), o."id") <= (k.key, 9223372036854775807)
+          AND o."status" = ANY ('{"READY","INPROGRESS"}')
         ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1
     ) AS head
     CROSS JOIN LATERAL (SELECT COALESCE((
         SELECT CASE WHEN hashtextextended(o."key"::text, 0) = k.key THEN o."id" END
         FROM "public"."outbox" AS o
-        WHERE hashtextextended(o."key"::text, 0) >= k.key AND (hashtextextended(o."key"::text, 0), o."id") <= (k.key, 9223372036854775807) AND o."status" = 'FAILED'
+        WHERE hashtextextended(o."key"::text, 0) >= k.key AND (hashtextextended(o."key"::text, 0), o."id") <= (k.key, 9223372036854775807)
+          AND o."status" = 'FAILED'
         ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1), 9223372036854775807) AS upto OFFSET 0) AS h
     WHERE head.claimable AND h.upto > head.ordinal
@@ -181,7 +186,7 @@ WITH RECURSIVE page AS MATERIALIZED (
     -- Most of the page is blocked, and more rows are due. The rest of the claim then comes from a
     -- scan of the keys.
     SELECT 2 * ((SELECT COALESCE(sum(d.found), 0) FROM page_keys AS d) +
-                                     (SELECT count(*) FROM page AS p WHERE p.key IS NULL)) < 25
+                (SELECT count(*) FROM page AS p WHERE p.key IS NULL)) < 25
        AND @scan_keys::bool
        AND (@due_since::timestamptz > '-infinity'
             OR (SELECT count(*) FROM page) = 25) AS congested
@@ -216,7 +221,8 @@ WITH RECURSIVE page AS MATERIALIZED (
         SELECT h.key, h.ordinal, h.nth, COALESCE((
             SELECT CASE WHEN hashtextextended(o."key"::text, 0) = h.key THEN o."id" END
             FROM "public"."outbox" AS o
-            WHERE hashtextextended(o."key"::text, 0) >= h.key AND (hashtextextended(o."key"::text, 0), o."id") <= (h.key, 9223372036854775807) AND o."status" = 'FAILED'
+            WHERE hashtextextended(o."key"::text, 0) >= h.key AND (hashtextextended(o."key"::text, 0), o."id") <= (h.key, 9223372036854775807)
+              AND o."status" = 'FAILED'
             ORDER BY hashtextextended(o."key"::text, 0), o."id"
             LIMIT 1), 9223372036854775807) AS upto
         FROM heads AS h
@@ -230,7 +236,7 @@ WITH RECURSIVE page AS MATERIALIZED (
     SELECT CASE WHEN (SELECT congested FROM congestion) THEN
         (SELECT h.key::text FROM heads AS h
          WHERE h.nth > (SELECT CASE WHEN count(*) = 25
-                                                         THEN max(w.nth) ELSE 500 END FROM scanned_keys AS w)
+                                    THEN max(w.nth) ELSE 500 END FROM scanned_keys AS w)
          LIMIT 1)
         ELSE @start_key::text END AS key
 ), key_limits AS MATERIALIZED (
@@ -303,10 +309,8 @@ WITH RECURSIVE page AS MATERIALIZED (
     SELECT COALESCE(jsonb_object_agg(g.key, g.first), '{}') AS firsts
     FROM (SELECT c.key, min(c.ordinal) AS first
           FROM prefixes AS c
-          WHERE NOT COALESCE((SELECT jsonb_object_agg(l.id::text || ' '
-                                  || l.partition_key::text, true) FROM locked AS l)
-                             ? (c.id::text || ' '
-                                  || c.partition_key::text), false)
+          WHERE NOT COALESCE((SELECT jsonb_object_agg(l.id::text || ' ' || l.partition_key::text, true) FROM locked AS l)
+                             ? (c.id::text || ' ' || c.partition_key::text), false)
           GROUP BY c.key) AS g
 ), keyed AS MATERIALIZED (
     SELECT l.id, l.partition_key, l.reclaimed FROM locked AS l
@@ -344,10 +348,12 @@ WITH head AS MATERIALIZED (
       AND o."attempts" >= 2
       AND o."lease_until" <= statement_timestamp()
       AND (SELECT true FROM "public"."outbox" AS e
-           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = ANY ('{"READY","INPROGRESS"}')
+           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id"
+             AND e."status" = ANY ('{"READY","INPROGRESS"}')
            ORDER BY hashtextextended(e."key"::text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
       AND NOT EXISTS (SELECT FROM "public"."outbox" AS e
-                      WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = 'FAILED')
+                      WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id"
+                        AND e."status" = 'FAILED')
     ORDER BY o."attempts" DESC, o."lease_until", o."id"
     LIMIT 1
 ), candidate AS MATERIALIZED (
@@ -358,10 +364,12 @@ WITH head AS MATERIALIZED (
       AND o."attempts" = (SELECT attempts FROM head)
       AND o."lease_until" <= statement_timestamp()
       AND (SELECT true FROM "public"."outbox" AS e
-           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = ANY ('{"READY","INPROGRESS"}')
+           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id"
+             AND e."status" = ANY ('{"READY","INPROGRESS"}')
            ORDER BY hashtextextended(e."key"::text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
       AND NOT EXISTS (SELECT FROM "public"."outbox" AS e
-                      WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = 'FAILED')
+                      WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id"
+                        AND e."status" = 'FAILED')
     ORDER BY o."lease_until", o."id"
     LIMIT (SELECT CASE WHEN attempts >= @max_attempts::int8 THEN 1
                        ELSE GREATEST(25 >> LEAST(attempts - 1, 30)::int4, 1) END
@@ -369,14 +377,16 @@ WITH head AS MATERIALIZED (
     FOR UPDATE SKIP LOCKED
 )
 UPDATE "public"."outbox" AS o
-SET "generation" = COALESCE(o."generation", 0) + 1,
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange)
-          THEN 0 ELSE 1 END),
+SET
+    "generation" = COALESCE(o."generation", 0) + 1,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766)
+        + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange) THEN 0 ELSE 1 END),
     "claim_token" = (CASE WHEN (SELECT count(*) FROM candidate) = 1
         THEN @isolated_token::text ELSE @token::text END)::uuid,
     "lease_until" = statement_timestamp() + @lease::interval
 FROM candidate AS c
-WHERE o."id" = c.id AND o."event_id" = c.partition_key
+WHERE o."id" = c.id
+  AND o."event_id" = c.partition_key
 RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
           COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition, pg_current_xact_id()::xid AS version,
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
@@ -447,7 +457,8 @@ WHERE o."status" = 'FAILED'
   AND (@topics::text[] IS NULL OR COALESCE(o."topic"::text, '') COLLATE "C" = ANY (@topics::text[]))
   AND (@error_pattern::text IS NULL OR o."last_error"::text LIKE @error_pattern::text ESCAPE '')
 ORDER BY o."failed_at", o."id"
-LIMIT @limit::int8) AS l) AS k
+LIMIT @limit::int8
+) AS l) AS k
 CROSS JOIN LATERAL (
     SELECT count(*) AS blocked FROM (
         SELECT FROM "public"."outbox" AS o

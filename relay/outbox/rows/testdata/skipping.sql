@@ -6,7 +6,8 @@ LEFT JOIN (
         SELECT o."id"::text AS id, (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
                true
       AND (SELECT true FROM ONLY "public"."outbox" AS e
-           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = ANY ('{"READY","INPROGRESS"}')
+           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id"
+             AND e."status" = ANY ('{"READY","INPROGRESS"}')
            ORDER BY hashtextextended(e."key"::text, 0) DESC, e."id" DESC LIMIT 1) IS NULL AS is_eligible,
                row_number() OVER (ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id" ROWS UNBOUNDED PRECEDING) AS nth
         FROM ONLY "public"."outbox" AS o
@@ -115,7 +116,8 @@ WITH RECURSIVE page AS MATERIALIZED (
       AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
       AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp() AS claimable
         FROM ONLY "public"."outbox" AS o
-        WHERE hashtextextended(o."key"::text, 0) >= k.key AND (hashtextextended(o."key"::text, 0), o."id") <= (k.key, 9223372036854775807) AND o."status" = ANY ('{"READY","INPROGRESS"}')
+        WHERE hashtextextended(o."key"::text, 0) >= k.key AND (hashtextextended(o."key"::text, 0), o."id") <= (k.key, 9223372036854775807)
+          AND o."status" = ANY ('{"READY","INPROGRESS"}')
         ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1
     ) AS head
@@ -125,7 +127,7 @@ WITH RECURSIVE page AS MATERIALIZED (
     -- Most of the page is blocked, and more rows are due. The rest of the claim then comes from a
     -- scan of the keys.
     SELECT 2 * ((SELECT COALESCE(sum(d.found), 0) FROM page_keys AS d) +
-                                     (SELECT count(*) FROM page AS p WHERE p.key IS NULL)) < 25
+                (SELECT count(*) FROM page AS p WHERE p.key IS NULL)) < 25
        AND @scan_keys::bool
        AND (@due_since::timestamptz > '-infinity'
             OR (SELECT count(*) FROM page) = 25) AS congested
@@ -169,7 +171,7 @@ WITH RECURSIVE page AS MATERIALIZED (
     SELECT CASE WHEN (SELECT congested FROM congestion) THEN
         (SELECT h.key::text FROM heads AS h
          WHERE h.nth > (SELECT CASE WHEN count(*) = 25
-                                                         THEN max(w.nth) ELSE 500 END FROM scanned_keys AS w)
+                                    THEN max(w.nth) ELSE 500 END FROM scanned_keys AS w)
          LIMIT 1)
         ELSE @start_key::text END AS key
 ), key_limits AS MATERIALIZED (
@@ -278,7 +280,8 @@ WITH head AS MATERIALIZED (
       AND o."attempts" >= 2
       AND o."lease_until" <= statement_timestamp()
       AND (SELECT true FROM ONLY "public"."outbox" AS e
-           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = ANY ('{"READY","INPROGRESS"}')
+           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id"
+             AND e."status" = ANY ('{"READY","INPROGRESS"}')
            ORDER BY hashtextextended(e."key"::text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
     ORDER BY o."attempts" DESC, o."lease_until", o."id"
     LIMIT 1
@@ -290,7 +293,8 @@ WITH head AS MATERIALIZED (
       AND o."attempts" = (SELECT attempts FROM head)
       AND o."lease_until" <= statement_timestamp()
       AND (SELECT true FROM ONLY "public"."outbox" AS e
-           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = ANY ('{"READY","INPROGRESS"}')
+           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id"
+             AND e."status" = ANY ('{"READY","INPROGRESS"}')
            ORDER BY hashtextextended(e."key"::text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
     ORDER BY o."lease_until", o."id"
     LIMIT (SELECT CASE WHEN attempts >= @max_attempts::int8 THEN 1
@@ -299,9 +303,10 @@ WITH head AS MATERIALIZED (
     FOR UPDATE SKIP LOCKED
 )
 UPDATE ONLY "public"."outbox" AS o
-SET "generation" = COALESCE(o."generation", 0) + 1,
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange)
-          THEN 0 ELSE 1 END),
+SET
+    "generation" = COALESCE(o."generation", 0) + 1,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766)
+        + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange) THEN 0 ELSE 1 END),
     "claim_token" = (CASE WHEN (SELECT count(*) FROM candidate) = 1
         THEN @isolated_token::text ELSE @token::text END)::uuid,
     "lease_until" = statement_timestamp() + @lease::interval

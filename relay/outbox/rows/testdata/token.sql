@@ -80,8 +80,8 @@ SELECT statement_timestamp() AS sampled_at,
 /* relayfleet:backlog_capacity */
 SELECT pg_total_relation_size('"public"."delivery_outbox"'::regclass)
            + (SELECT COALESCE(sum(pg_total_relation_size(t.relid)), 0)::int8
-                                   FROM pg_partition_tree('"public"."delivery_outbox"'::regclass) AS t
-                                   WHERE t.relid <> '"public"."delivery_outbox"'::regclass) AS table_bytes,
+              FROM pg_partition_tree('"public"."delivery_outbox"'::regclass) AS t
+              WHERE t.relid <> '"public"."delivery_outbox"'::regclass) AS table_bytes,
        LEAST(current_setting('max_connections')::int8
                  - current_setting('superuser_reserved_connections')::int8
                  - COALESCE(current_setting('reserved_connections', true), '0')::int8
@@ -182,9 +182,9 @@ WITH head AS MATERIALIZED (
     FOR UPDATE SKIP LOCKED
 )
 UPDATE ONLY "public"."delivery_outbox" AS o
-SET 
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) + (CASE WHEN (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange)
-          THEN 0 ELSE 1 END),
+SET
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766)
+        + (CASE WHEN (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange) THEN 0 ELSE 1 END),
     "claim_token" = (CASE WHEN (SELECT count(*) FROM candidate) = 1
         THEN @isolated_token::text ELSE @token::text END)::text,
     "lease_until" = statement_timestamp() + @lease::interval
@@ -311,7 +311,9 @@ WITH locked AS MATERIALIZED (
     FOR NO KEY UPDATE OF o SKIP LOCKED
 ), replayed AS (
     UPDATE ONLY "public"."delivery_outbox" AS o
-    SET "status" = 'FAILED', "lease_until" = NULL, "claim_token" = NULL, "next_attempt_at" = statement_timestamp(),
+    SET "status" = 'FAILED', "lease_until" = NULL,
+        "claim_token" = NULL,
+        "next_attempt_at" = statement_timestamp(),
         "last_error" = left('marked as FAILED on request, because of its topic', 500)
     FROM locked AS c
     WHERE o."event_id" = ANY (ARRAY[c.id])
@@ -429,7 +431,8 @@ RETURNING o."event_id" AS id, 0::int8 AS generation, o."attempts"::int8 AS attem
 
 /* relayfleet:release */
 UPDATE ONLY "public"."delivery_outbox" AS o
-SET  "lease_until" = NULL,
+SET
+    "lease_until" = NULL,
     "claim_token" = NULL,
     "attempts" = GREATEST(o."attempts" - 1, 0),
     "next_attempt_at" = CASE WHEN @due_now::bool THEN statement_timestamp() ELSE o."next_attempt_at" END
@@ -440,7 +443,8 @@ WHERE o."event_id" = ANY (@ids::text[])
 
 /* relayfleet:release_lost_claim */
 UPDATE ONLY "public"."delivery_outbox" AS o
-SET  "lease_until" = NULL,
+SET
+    "lease_until" = NULL,
     "attempts" = GREATEST(o."attempts" - 1, 0),
     "claim_token" = NULL
 WHERE o."status" = ANY ('{"PENDING"}')
@@ -453,7 +457,8 @@ WHERE o."status" = ANY ('{"PENDING"}')
 
 /* relayfleet:release_lost_poison_claim */
 UPDATE ONLY "public"."delivery_outbox" AS o
-SET  "lease_until" = NULL,
+SET
+    "lease_until" = NULL,
     "attempts" = GREATEST(o."attempts" - 1, 0),
     "claim_token" = NULL
 WHERE o."status" = 'PENDING' AND o."claim_token" IS NOT NULL
@@ -634,7 +639,8 @@ WHERE o."event_id" = ANY (@ids::text[])
 
 /* relayfleet:settle_retry */
 UPDATE ONLY "public"."delivery_outbox" AS o
-SET  "lease_until" = NULL,
+SET
+    "lease_until" = NULL,
     "claim_token" = NULL,
     "last_error" = left(@reasons::jsonb ->> o."event_id"::text, 500),
     "next_attempt_at" = clock_timestamp() + (
@@ -655,7 +661,8 @@ WHERE o."event_id" = ANY (@ids::text[])
 
 /* relayfleet:take_back */
 UPDATE ONLY "public"."delivery_outbox" AS o
-SET "claim_token" = @token::text::text
+SET
+    "claim_token" = @token::text::text
 WHERE o."status" = 'PENDING' AND o."claim_token" IS NOT NULL
       AND o."attempts" >= 2
   AND o."claim_token" = @isolated_token::text::text;

@@ -13,11 +13,15 @@ WITH heads AS MATERIALIZED (
         SELECT o.{{.Order}}::int8 AS number
         {{template "fromQueuedRows" .}} LIMIT 1) AS h
 ), oldest AS MATERIALIZED (
-    SELECT {{if .HasCreated}}min(c.created) AS created FROM heads AS s CROSS JOIN LATERAL (
+    {{- if .HasCreated}}
+    SELECT min(c.created) AS created FROM heads AS s CROSS JOIN LATERAL (
         SELECT q.created FROM (
         SELECT {{.CreatedOrNull}} AS created
         {{template "fromQueuedRows" .}} LIMIT 1000) AS q
-        WHERE q.created <= statement_timestamp() LIMIT 1) AS c{{else}}NULL::timestamptz AS created{{end}}
+        WHERE q.created <= statement_timestamp() LIMIT 1) AS c
+    {{- else}}
+    SELECT NULL::timestamptz AS created
+    {{- end}}
 ), queued AS MATERIALIZED (
     SELECT q.number FROM heads AS s CROSS JOIN LATERAL (
         SELECT o.{{.Order}}::int8 AS number
@@ -38,8 +42,11 @@ WITH heads AS MATERIALIZED (
     {{template "allFailedRows" .}}
     LIMIT {{.BacklogCap}}
 ), {{template "wasted" .}}, blocked AS MATERIALIZED (
-    SELECT FROM marked WHERE EXISTS (SELECT FROM marked) AND ({{if .Halt}}EXISTS (SELECT FROM failed) OR {{end}}(
-        SELECT true FROM {{.Table}} AS o
+    SELECT FROM marked WHERE EXISTS (SELECT FROM marked) AND (
+        {{- if .Halt}}
+        EXISTS (SELECT FROM failed) OR
+        {{- end}}
+       (SELECT true FROM {{.Table}} AS o
         WHERE {{template "isDelayed" .}}
           AND {{.Shard}} = ANY (ARRAY(SELECT generate_series(0::int8, {{.LastShard}})))
           AND o.{{.NextAttemptAt}} > statement_timestamp() AND o.{{.NextAttemptAt}} < 'infinity'

@@ -12,10 +12,12 @@ SELECT b.key_hash, b.number FROM (
     WHERE k.first < @unlisted_from::int8
        OR (SELECT true FROM {{.Table}} AS o
            WHERE {{template "isDelayed" .}}
-             AND {{.KeyHash}} = ANY (@keys::int8[]) AND o.{{.Order}} >= @unlisted_from::int8 ORDER BY {{.KeyHash}} LIMIT 1){{if .Halt}}
+             AND {{.KeyHash}} = ANY (@keys::int8[]) AND o.{{.Order}} >= @unlisted_from::int8 ORDER BY {{.KeyHash}} LIMIT 1)
+       {{- if .Halt}}
        OR (SELECT true FROM {{.Table}} AS o
            WHERE {{template "isFailed" .}}
-             AND {{.KeyHash}} = ANY (@keys::int8[]) AND o.{{.Order}} >= @unlisted_from::int8 ORDER BY {{.KeyHash}} LIMIT 1){{end}}
+             AND {{.KeyHash}} = ANY (@keys::int8[]) AND o.{{.Order}} >= @unlisted_from::int8 ORDER BY {{.KeyHash}} LIMIT 1)
+       {{- end}}
     OFFSET 0
 ) AS b
 WHERE b.number IS NOT NULL;

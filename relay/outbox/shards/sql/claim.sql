@@ -9,7 +9,12 @@ SELECT c.id, c.partition, c.event_id, c.number, c.key_hash, c.tid, c.version, c.
        CASE WHEN octet_length(c.payload) <= @max_bytes::int8 THEN c.payload END AS payload,
        CASE WHEN octet_length(c.headers) <= @max_bytes::int8 THEN c.headers END AS headers,
        CASE WHEN GREATEST(octet_length(c.key), octet_length(c.payload), octet_length(c.headers)
-                          {{- if .JSONPayload}}, c.stored_payload{{end}}{{if .JSONHeaders}}, c.stored_headers{{end}}) > @max_bytes::int8
+                          {{- if .JSONPayload}},
+                          c.stored_payload
+                          {{- end}}
+                          {{- if .JSONHeaders}},
+                          c.stored_headers
+                          {{- end}}) > @max_bytes::int8
             THEN {{template "contentBytes" .}} END AS bytes
 FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
 CROSS JOIN LATERAL (

@@ -9,8 +9,16 @@
 /* relayfleet:claim_state */
 SELECT statement_timestamp() AS now, current_setting('transaction_read_only')::bool AS read_only,
        CASE WHEN @has_dead_rows::bool THEN true ELSE EXISTS (SELECT FROM {{.Table}} AS o WHERE {{template "isDelayed" .}}) END AS has_delayed,
-       {{if .Halt}}CASE WHEN @has_dead_rows::bool THEN true ELSE EXISTS (SELECT FROM {{.Table}} AS o WHERE {{template "isFailed" .}}) END{{else}}false{{end}} AS has_halted,
-       {{if .SequenceHasPosition}}{{template "sequencePosition" .}}{{else}}NULL::int8{{end}} AS sequence_position,
+       {{- if .Halt}}
+       CASE WHEN @has_dead_rows::bool THEN true ELSE EXISTS (SELECT FROM {{.Table}} AS o WHERE {{template "isFailed" .}}) END AS has_halted,
+       {{- else}}
+       false AS has_halted,
+       {{- end}}
+       {{- if .SequenceHasPosition}}
+       {{template "sequencePosition" .}} AS sequence_position,
+       {{- else}}
+       NULL::int8 AS sequence_position,
+       {{- end}}
        {{template "openWriters" .}} AS open_writers,
        checked.assertion
 FROM (

@@ -37,12 +37,22 @@ WITH RECURSIVE delayed AS (
 )
 SELECT k.key_hash, LEAST(d.number, f.number, 9223372036854775807) AS number, k.skipped || f.skipped AS skipped,
        CASE WHEN d.due <= 'epoch' THEN '0001-01-01 00:00+00' WHEN d.due < 'infinity' THEN d.due::timestamptz END AS due,
-       COALESCE(d.due = 'infinity' AND {{if .Halt}}(f.number < d.number) IS NOT TRUE{{else}}true{{end}}, false) AS is_blocked
+       {{- if .Halt}}
+       COALESCE(d.due = 'infinity' AND (f.number < d.number) IS NOT TRUE, false) AS is_blocked
+       {{- else}}
+       COALESCE(d.due = 'infinity' AND true, false) AS is_blocked
+       {{- end}}
 FROM room CROSS JOIN keys AS k
 LEFT JOIN LATERAL (
     SELECT min(r.number) AS number, min(r.due) AS due FROM (
         SELECT o.{{.Order}}::int8 AS number, o.{{.NextAttemptAt}} AS due
-        {{template "fromDelayedRows" .}} LIMIT {{if .ByKey}}1{{else}}1000{{end}}) AS r) AS d ON true
+        {{template "fromDelayedRows" .}}
+        {{- if .ByKey}}
+        LIMIT 1
+        {{- else}}
+        LIMIT 1000
+        {{- end}}
+    ) AS r) AS d ON true
 CROSS JOIN LATERAL (
     SELECT r.numbers[:room.per_key] AS skipped, r.numbers[room.per_key + 1] AS number FROM (SELECT ARRAY(
         SELECT o.{{.Order}}::int8

@@ -7,8 +7,11 @@
 WITH replayed AS (
     UPDATE {{.Table}} AS o
     SET {{.Attempts}} = 0, {{.FailedAt}} = NULL, {{.SentAt}} = {{.SentBlank}}, {{.NextAttemptAt}} = statement_timestamp()
-    WHERE o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{template "andInPartitions" .}}
+    WHERE o.{{.ID}} = ANY (@ids::{{.IDType}}[])
+      {{- template "andInPartitions" .}}
       AND ({{template "isReplayable" .}} AND o.{{.ReplayTime}} < @before::timestamptz) IS TRUE
-      AND {{template "isNotReplayed" .}}{{if .Republish}}
-      AND (SELECT pg_stat_force_next_flush()) IS NOT NULL{{end}}
+      AND {{template "isNotReplayed" .}}
+      {{- if .Republish}}
+      AND (SELECT pg_stat_force_next_flush()) IS NOT NULL
+      {{- end}}
     {{template "recordReplayed" .}};

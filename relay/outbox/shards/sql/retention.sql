@@ -6,7 +6,11 @@ USING (
     SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition
     FROM {{.Table}} AS o
     WHERE o.{{.SentTime}} >= COALESCE(@sent_from::timestamptz, '-infinity')
-      AND o.{{.SentTime}} < (statement_timestamp() - @window::interval){{if .SentIsFlag}} AND o.{{.IsSent}}{{end}}{{template "andInFilter" .}}
+      AND o.{{.SentTime}} < (statement_timestamp() - @window::interval)
+      {{- if .SentIsFlag}}
+      AND o.{{.IsSent}}
+      {{- end}}
+      {{- template "andInFilter" .}}
       AND NOT {{template "isReferenced" .}}
     ORDER BY o.{{.SentTime}}
     LIMIT {{.Limit}}

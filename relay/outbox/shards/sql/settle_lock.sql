@@ -6,7 +6,11 @@
 WITH locked AS MATERIALIZED (
     SELECT c.ordinal, o.xmin <> c.version AND NOT {{template "wasMarked" .}} AS is_changed
     {{template "fromPublishedRows" .}}
-    FOR {{if .KeepsRows}}NO KEY {{end}}UPDATE OF o SKIP LOCKED
+    {{- if .KeepsRows}}
+    FOR NO KEY UPDATE OF o SKIP LOCKED
+    {{- else}}
+    FOR UPDATE OF o SKIP LOCKED
+    {{- end}}
 )
 SELECT set_config('relayfleet.locked_rows', ARRAY(SELECT ordinal FROM locked)::text, true)::int8[] AS locked,
        ARRAY(SELECT ordinal FROM locked WHERE is_changed) AS changed;

@@ -10,7 +10,11 @@ SELECT q.id, '-infinity'::timestamptz AS due
     UNION ALL
     SELECT k.id, CASE WHEN k.due = 'infinity' THEN '-infinity' ELSE k.due END
     FROM (
-        SELECT {{if .ByKey}}DISTINCT ON ({{.KeyHash}}) {{end}}o.{{.ID}} AS id, {{.KeyHash}} AS key_hash, o.{{.Order}} AS number,
+        SELECT
+               {{- if .ByKey}}
+               DISTINCT ON ({{.KeyHash}})
+               {{- end}}
+               o.{{.ID}} AS id, {{.KeyHash}} AS key_hash, o.{{.Order}} AS number,
                o.{{.NextAttemptAt}} AS due, -9223372036854775807 - 1 AS first
         FROM {{.Table}} AS o
         WHERE {{template "isDelayed" .}}

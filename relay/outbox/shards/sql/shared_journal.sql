@@ -1,7 +1,11 @@
 -- The newest record of shard s.shard. A backward scan meets it first, however many dead versions an
 -- old snapshot keeps.
 {{define "fromNewestRecord" -}}
-FROM {{if .OfSecondJournal}}{{.SecondJournalTable}}{{else}}{{.JournalTable}}{{end}} AS n
+{{if .OfSecondJournal -}}
+    FROM {{.SecondJournalTable}} AS n
+{{- else -}}
+    FROM {{.JournalTable}} AS n
+{{- end}}
         WHERE n.outbox = {{.TableName}}::regclass AND n.shard = s.shard
         ORDER BY n.generation DESC LIMIT 1
 {{- end}}

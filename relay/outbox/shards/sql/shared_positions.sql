@@ -36,15 +36,19 @@ SELECT k.*, (
 {{if .KeepsRows -}}
 CASE WHEN @audit_records::int8 IS NULL THEN NULL
     WHEN @audit_records::int8 <> {{template "auditRecords" .}} THEN -9223372036854775807 - 1 END
-{{- else}}NULL::int8{{end}}
+{{- else -}}
+NULL::int8
+{{- end}}
 {{- end}}
 
 -- The given keys, each with the number from which to read it.
 {{define "givenKeys" -}}
 (SELECT k.key_hash, LEAST(min(k.first), {{template "republishedFrom" .}}) AS first FROM (
-        SELECT * FROM unnest(@keys::int8[], @key_firsts::int8[]) AS k (key_hash, first){{if not .Halt}}
+        SELECT * FROM unnest(@keys::int8[], @key_firsts::int8[]) AS k (key_hash, first)
+        {{- if not .Halt}}
         UNION ALL
-        SELECT s.key_hash, s.first FROM ({{template "skippedRows" .}}) AS s WHERE NOT s.is_failed{{end}}
+        SELECT s.key_hash, s.first FROM ({{template "skippedRows" .}}) AS s WHERE NOT s.is_failed
+        {{- end}}
     ) AS k GROUP BY k.key_hash) AS k
 {{- end}}
 
@@ -53,10 +57,12 @@ CASE WHEN @audit_records::int8 IS NULL THEN NULL
 {{define "keysOfDueRows" -}}
 SELECT key_hash, LEAST(min(number), @unlisted_from::int8, (@listed_firsts::int8[])[array_position(@listed_keys::int8[], key_hash)],
                            {{template "republishedFrom" .}}) AS first
-    FROM (SELECT key_hash, number FROM due{{if not .Halt}}
+    FROM (SELECT key_hash, number FROM due
+        {{- if not .Halt}}
         UNION ALL
         SELECT s.key_hash, s.first FROM ({{template "skippedRows" .}}) AS s
-        WHERE s.key_hash = ANY (ARRAY(SELECT key_hash FROM due)) AND NOT s.is_failed{{end}}
+        WHERE s.key_hash = ANY (ARRAY(SELECT key_hash FROM due)) AND NOT s.is_failed
+        {{- end}}
     ) AS d GROUP BY key_hash
 {{- end}}
 

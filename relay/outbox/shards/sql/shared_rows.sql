@@ -36,7 +36,11 @@ SELECT c.id, c.partition
 {{- end}}
 
 {{define "hasEventOfC" -}}
-{{if .EventIDIsReusable}}{{template "hasVersionOfC" .}}{{else}}COALESCE(o.{{.EventID}}::text, '') = c.event{{end}}
+{{if .EventIDIsReusable -}}
+    {{template "hasVersionOfC" .}}
+{{- else -}}
+    COALESCE(o.{{.EventID}}::text, '') = c.event
+{{- end}}
 {{- end}}
 
 -- Whether the last failure of row o came from mark_failed.sql. This stays true after a replay,
@@ -55,7 +59,11 @@ o.xmin = c.version OR o.xmax = pg_current_xact_id_if_assigned()::xid
 -- Finds row o by the primary key of c. It uses = ANY because with a plain =, and statistics from
 -- when the table had one row, the planner reads the whole primary key.
 {{define "hasPrimaryKeyOfC" -}}
-o.{{.ID}} = ANY (ARRAY[c.id]){{if .PartitionKey}} AND o.{{.PartitionKey}} = ANY (ARRAY[c.partition::{{.PartitionType}}]){{end}}{{template "andInReadPartitions" .}}
+o.{{.ID}} = ANY (ARRAY[c.id])
+      {{- if .PartitionKey}}
+      AND o.{{.PartitionKey}} = ANY (ARRAY[c.partition::{{.PartitionType}}])
+      {{- end}}
+      {{- template "andInReadPartitions" .}}
 {{- end}}
 
 -- The exact row versions that the claim has read, found by ctid without an index lookup. A table
@@ -71,8 +79,13 @@ o.ctid = ANY (@tids::tid[])
 {{define "isReferenced" -}}
 EXISTS (
         SELECT FROM pg_trigger AS t JOIN pg_constraint AS f ON f.oid = t.tgconstraint AND f.confrelid = t.tgrelid
-        WHERE t.tgrelid = ANY ({{if .InReadPartitions}}{{.TableName}}::regclass::oid || {{.ReadPartitions}}::oid[]
-            {{- else if .Partitioned}}{{template "tableAndPartitions" .}}{{else}}ARRAY[{{.TableName}}::regclass::oid]{{end}}))
+        {{- if .InReadPartitions}}
+        WHERE t.tgrelid = ANY ({{.TableName}}::regclass::oid || {{.ReadPartitions}}::oid[]))
+        {{- else if .Partitioned}}
+        WHERE t.tgrelid = ANY ({{template "tableAndPartitions" .}}))
+        {{- else}}
+        WHERE t.tgrelid = ANY (ARRAY[{{.TableName}}::regclass::oid]))
+        {{- end}}
 {{- end}}
 
 -- A BEFORE DELETE trigger (2 and 8 in tgtype) or a rule may update a row instead of deleting it.
@@ -87,7 +100,9 @@ EXISTS (
 -- that skips empty partitions reads pg_inherits instead. That is enough, because partitions are
 -- skipped only on a table with one level of them.
 {{define "tableAndPartitions" -}}
-{{.TableName}}::regclass::oid || ARRAY({{if .InReadPartitions -}}
-SELECT i.inhrelid FROM pg_inherits AS i WHERE i.inhparent = {{.TableName}}::regclass
-{{- else}}SELECT p.relid::oid FROM pg_partition_tree({{.TableName}}::regclass) AS p{{end}})
+{{if .InReadPartitions -}}
+    {{.TableName}}::regclass::oid || ARRAY(SELECT i.inhrelid FROM pg_inherits AS i WHERE i.inhparent = {{.TableName}}::regclass)
+{{- else -}}
+    {{.TableName}}::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree({{.TableName}}::regclass) AS p)
+{{- end}}
 {{- end}}

@@ -13,7 +13,11 @@ o.{{.FailedAt}} IS NOT NULL AND o.{{.IsUnsent}}{{template "andInFilter" .}}
 {{- end}}
 
 {{define "isReplayable" -}}
-{{if .Republish}}o.{{.IsSent}}{{template "andInFilter" .}}{{else}}{{template "isFailed" .}}{{end}}
+{{if .Republish -}}
+    o.{{.IsSent}}{{template "andInFilter" .}}
+{{- else -}}
+    {{template "isFailed" .}}
+{{- end}}
 {{- end}}
 
 -- The due rows of shard s.shard. The shard is compared with ANY instead of =, so that only the
@@ -54,9 +58,13 @@ FROM {{.Table}} AS o
 
 -- The number of the first FAILED row that halts key k.key_hash, or NULL.
 {{define "haltedAt" -}}
-{{if .Halt}}(
+{{if .Halt -}}
+    (
         SELECT o.{{.Order}}
-        {{template "fromFailedRows" .}} LIMIT 1){{else}}NULL::int8{{end}}
+        {{template "fromFailedRows" .}} LIMIT 1)
+{{- else -}}
+    NULL::int8
+{{- end}}
 {{- end}}
 
 -- The rows that wait behind number k.number of key k.key_hash.

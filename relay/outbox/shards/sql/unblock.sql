@@ -8,10 +8,17 @@ WITH heads AS MATERIALIZED (
     FROM {{template "givenKeys" .}}
     CROSS JOIN LATERAL (
         SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition, o.{{.Order}} AS number, o.{{.NextAttemptAt}} AS due
-        {{template "fromUnpublishedDelayedRows" .}} LIMIT {{if .ByKey}}1{{else}}500{{end}}
+        {{template "fromUnpublishedDelayedRows" .}}
+        {{- if .ByKey}}
+        LIMIT 1
+        {{- else}}
+        LIMIT 500
+        {{- end}}
     ) AS h
-    WHERE h.due = 'infinity' AND (h.number > {{template "haltedAt" .}}) IS NOT TRUE{{if not .ByKey}}
-    LIMIT 1000{{end}}
+    WHERE h.due = 'infinity' AND (h.number > {{template "haltedAt" .}}) IS NOT TRUE
+    {{- if not .ByKey}}
+    LIMIT 1000
+    {{- end}}
 ), locked AS MATERIALIZED (
     SELECT c.* FROM heads AS c JOIN {{.Table}} AS o ON {{template "hasPrimaryKeyOfC" .}}
     FOR NO KEY UPDATE OF o SKIP LOCKED

@@ -13,4 +13,8 @@ FROM pg_locks AS l
 GROUP BY l.virtualtransaction
 HAVING bool_or(l.mode = 'RowExclusiveLock'
     AND l.database = (SELECT d.oid FROM pg_database AS d WHERE d.datname = current_database())
-    AND l.relation = {{if .Sequence}}{{.SequenceOID}}{{else}}ANY ({{template "tableAndPartitions" .}}){{end}});
+    {{- if .Sequence}}
+    AND l.relation = {{.SequenceOID}});
+    {{- else}}
+    AND l.relation = ANY ({{template "tableAndPartitions" .}}));
+    {{- end}}

@@ -84,7 +84,8 @@ SELECT c.id, c.partition, c.event_id, c.number, c.key_hash, c.tid, c.version, c.
        CASE WHEN octet_length(c.key) <= @max_bytes::int8 THEN c.key END AS key,
        CASE WHEN octet_length(c.payload) <= @max_bytes::int8 THEN c.payload END AS payload,
        CASE WHEN octet_length(c.headers) <= @max_bytes::int8 THEN c.headers END AS headers,
-       CASE WHEN GREATEST(octet_length(c.key), octet_length(c.payload), octet_length(c.headers), c.stored_headers) > @max_bytes::int8
+       CASE WHEN GREATEST(octet_length(c.key), octet_length(c.payload), octet_length(c.headers),
+                          c.stored_headers) > @max_bytes::int8
             THEN COALESCE(octet_length(c.payload), 0)::int8 + COALESCE(octet_length(c.key), 0)
                 + COALESCE(octet_length(c.headers), c.stored_headers, 0) END AS bytes
 FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
@@ -287,7 +288,8 @@ WHERE o.ctid = ANY (@tids::tid[])
   AND NOT EXISTS (
         SELECT FROM pg_trigger AS t WHERE t.tgrelid = '"public"."outbox"'::regclass AND t.tgtype & 10 = 10
         UNION ALL
-        SELECT FROM pg_rewrite AS r WHERE r.ev_class = '"public"."outbox"'::regclass AND r.ev_type = '4') AND NOT row_security_active('"public"."outbox"'::regclass);
+        SELECT FROM pg_rewrite AS r WHERE r.ev_class = '"public"."outbox"'::regclass AND r.ev_type = '4')
+  AND NOT row_security_active('"public"."outbox"'::regclass);
 
 -- Replaces version.sql, at a third of its cost, at the end of a transaction that has only run
 -- settle_sent.sql. That statement finds rows by their addresses, which stay valid for as long as
@@ -508,7 +510,8 @@ WITH heads AS MATERIALIZED (
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
           AND o."id" <> ALL (@pending_removal::int8[])
-        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id"
+        LIMIT 1
     ) AS h
     WHERE h.due = 'infinity' AND (h.number > (
         SELECT o."id"
@@ -939,7 +942,9 @@ LEFT JOIN LATERAL (
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
-        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS r) AS d ON true
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id"
+        LIMIT 1
+    ) AS r) AS d ON true
 CROSS JOIN LATERAL (
     SELECT r.numbers[:room.per_key] AS skipped, r.numbers[room.per_key + 1] AS number FROM (SELECT ARRAY(
         SELECT o."id"::int8
@@ -1084,8 +1089,9 @@ WITH heads AS MATERIALIZED (
            (SELECT sum(pg_stat_get_xact_tuples_returned(i.indexrelid))::int8 FROM pg_index AS i WHERE i.indrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) - counted.entries - counted.live AS entries
     FROM counted
 ), blocked AS MATERIALIZED (
-    SELECT FROM marked WHERE EXISTS (SELECT FROM marked) AND (EXISTS (SELECT FROM failed) OR (
-        SELECT true FROM ONLY "public"."outbox" AS o
+    SELECT FROM marked WHERE EXISTS (SELECT FROM marked) AND (
+        EXISTS (SELECT FROM failed) OR
+       (SELECT true FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY(SELECT generate_series(0::int8, 31)))
           AND o."next_attempt_at" > statement_timestamp() AND o."next_attempt_at" < 'infinity'
@@ -1115,8 +1121,8 @@ FROM wasted;
 /* relayfleet:backlog_capacity */
 SELECT pg_total_relation_size('"public"."outbox"'::regclass)
            + (SELECT COALESCE(sum(pg_total_relation_size(t.relid)), 0)::int8
-                                   FROM pg_partition_tree('"public"."outbox"'::regclass) AS t
-                                   WHERE t.relid <> '"public"."outbox"'::regclass) AS table_bytes,
+              FROM pg_partition_tree('"public"."outbox"'::regclass) AS t
+              WHERE t.relid <> '"public"."outbox"'::regclass) AS table_bytes,
        LEAST(current_setting('max_connections')::int8
                  - current_setting('superuser_reserved_connections')::int8
                  - COALESCE(current_setting('reserved_connections', true), '0')::int8
@@ -1357,20 +1363,24 @@ SELECT LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_i
 -- The searches for delayed and FAILED rows can read a whole index.
 -- One lookup in the primary key usually shows that they are not needed.
 /* relayfleet:sequence_behind */
-SELECT (
+SELECT
+(
     SELECT o."id" FROM ONLY "public"."outbox" AS o
     WHERE o."id" > LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s))
     ORDER BY o."id" LIMIT 1
-) IS NOT NULL AND (EXISTS (
+) IS NOT NULL AND
+(EXISTS (
     SELECT FROM generate_series(0::int8, 31) AS n (shard) CROSS JOIN LATERAL (
         SELECT FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = n.shard AND o."id" > LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s))
         LIMIT 1) AS r
-) OR EXISTS (
+) OR
+EXISTS (
     SELECT FROM ONLY "public"."outbox" AS o
     WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL AND o."id" > LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s))
-) OR EXISTS (
+)
+OR EXISTS (
     SELECT FROM ONLY "public"."outbox" AS o
     WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL AND o."id" > LEAST((SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s), (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s))
 ));
@@ -1498,7 +1508,8 @@ WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
   AND (@topics::text[] IS NULL OR COALESCE(o."topic"::text, '') COLLATE "C" = ANY (@topics::text[]))
   AND (@error_pattern::text IS NULL OR o."last_error"::text LIKE @error_pattern::text ESCAPE '')
 ORDER BY o."failed_at", o."id"
-LIMIT @limit::int8) AS l) AS k
+LIMIT @limit::int8
+) AS l) AS k
 CROSS JOIN LATERAL (
     SELECT count(*) AS blocked FROM (
         SELECT FROM ONLY "public"."outbox" AS o
@@ -1634,7 +1645,9 @@ WITH waiting AS MATERIALIZED (
     UNION ALL
     SELECT k.id, CASE WHEN k.due = 'infinity' THEN '-infinity' ELSE k.due END
     FROM (
-        SELECT DISTINCT ON (COALESCE(hashtextextended(o."key"::text, 0), o."id")) o."id" AS id, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o."id" AS number,
+        SELECT
+               DISTINCT ON (COALESCE(hashtextextended(o."key"::text, 0), o."id"))
+               o."id" AS id, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o."id" AS number,
                o."next_attempt_at" AS due, -9223372036854775807 - 1 AS first
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL

@@ -1,6 +1,10 @@
--- Part of the audit of progress: whether row security may hide rows from the role{{if .ByShard}},
+{{if .ByShard -}}
+-- Part of the audit of progress: whether row security may hide rows from the role,
 -- and which shards have no owner. It does not read pg_locks: the locks that it tries end with the
--- transaction{{end}}.
+-- transaction.
+{{- else -}}
+-- Part of the audit of progress: whether row security may hide rows from the role.
+{{- end}}
 /* relayfleet:audit_access */
 WITH policy AS (
     SELECT p.polpermissive AS permissive, pg_get_expr(p.polqual, p.polrelid) = 'true' AS shows_all
@@ -11,5 +15,9 @@ WITH policy AS (
 SELECT row_security_active({{.TableName}}::regclass::oid)
            AND (NOT EXISTS (SELECT FROM policy WHERE permissive AND shows_all)
                 OR EXISTS (SELECT FROM policy WHERE NOT permissive AND NOT shows_all)) AS rows_hidden,
-       {{if .ByShard}}ARRAY(SELECT n::int8 FROM generate_series(0, {{.LastShard}}) AS n
-             WHERE pg_try_advisory_xact_lock_shared(@shard_key::int4, n)){{else}}NULL::int8[]{{end}} AS free_shards;
+       {{- if .ByShard}}
+       ARRAY(SELECT n::int8 FROM generate_series(0, {{.LastShard}}) AS n
+             WHERE pg_try_advisory_xact_lock_shared(@shard_key::int4, n)) AS free_shards;
+       {{- else}}
+       NULL::int8[] AS free_shards;
+       {{- end}}

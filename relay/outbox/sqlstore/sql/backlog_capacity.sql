@@ -3,8 +3,12 @@
 /* relayfleet:backlog_capacity */
 SELECT pg_total_relation_size({{.TableName}}::regclass)
            + (SELECT COALESCE(sum(pg_total_relation_size(t.relid)), 0)::int8
-                                   FROM {{if .InReadPartitions}}unnest({{.ReadPartitions}}::oid[]) AS t (relid){{else}}pg_partition_tree({{.TableName}}::regclass) AS t{{end}}
-                                   WHERE t.relid <> {{.TableName}}::regclass) AS table_bytes,
+              {{- if .InReadPartitions}}
+              FROM unnest({{.ReadPartitions}}::oid[]) AS t (relid)
+              {{- else}}
+              FROM pg_partition_tree({{.TableName}}::regclass) AS t
+              {{- end}}
+              WHERE t.relid <> {{.TableName}}::regclass) AS table_bytes,
        LEAST(current_setting('max_connections')::int8
                  - current_setting('superuser_reserved_connections')::int8
                  - COALESCE(current_setting('reserved_connections', true), '0')::int8

@@ -6,8 +6,10 @@
 WITH sample AS MATERIALIZED (
     SELECT LEAST(100, 100.0 * 1000 * current_setting('block_size')::int4 / GREATEST(sum(pg_relation_size(t.relid)), 1))::float4 AS percent
     FROM (SELECT {{.TableName}}::regclass AS relid
-          UNION SELECT p.relid FROM pg_partition_tree({{.TableName}}::regclass) AS p{{if .PartitionKey}}
-          UNION SELECT i.inhrelid FROM pg_inherits AS i WHERE i.inhparent = {{.TableName}}::regclass{{end}}) AS t
+          UNION SELECT p.relid FROM pg_partition_tree({{.TableName}}::regclass) AS p
+          {{- if .PartitionKey}}
+          UNION SELECT i.inhrelid FROM pg_inherits AS i WHERE i.inhparent = {{.TableName}}::regclass
+          {{- end}}) AS t
 )
 SELECT count(*) AS found, count(*) FILTER (WHERE o.ctid::text LIKE '%,1)') AS pages,
        (count(*) * 100 / (SELECT percent FROM sample))::int8 AS estimate

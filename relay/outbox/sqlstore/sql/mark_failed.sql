@@ -3,18 +3,24 @@
 -- due time, so that a row is retried if a user clears its failure time by hand.
 /* relayfleet:mark_failed */
 WITH locked AS MATERIALIZED (
-    SELECT o.{{.ID}} AS id,{{if .PartitionKey}} o.{{.PartitionKey}} AS partition_key,{{end}} {{.ErrorText}} AS error
+    SELECT {{template "idAndPartitionKey" .}}, {{.ErrorText}} AS error
     FROM {{.Table}} AS o
-    WHERE o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{template "andInPartitions" .}}
+    WHERE o.{{.ID}} = ANY (@ids::{{.IDType}}[])
+      {{- template "andInPartitions" .}}
       AND ({{template "mayBeMarked" .}}) IS TRUE
       AND {{template "hasSelectedTopic" .}}
       AND {{template "isNotReplayed" .}}
     FOR NO KEY UPDATE OF o SKIP LOCKED
 ), replayed AS (
     UPDATE {{.Table}} AS o
-    SET {{template "failedColumns" .}}{{if .LastError}},
-        {{.LastError}} = {{template "markedError" .}}{{end}}
+    SET {{template "failedColumns" .}}
+        {{- if .LastError}},
+        {{.LastError}} = {{template "markedError" .}}
+        {{- end}}
     FROM locked AS c
-    WHERE o.{{.ID}} = ANY (ARRAY[c.id]){{if .PartitionKey}} AND o.{{.PartitionKey}} = ANY (ARRAY[c.partition_key]){{end}}
+    WHERE o.{{.ID}} = ANY (ARRAY[c.id])
+      {{- if .PartitionKey}}
+      AND o.{{.PartitionKey}} = ANY (ARRAY[c.partition_key])
+      {{- end}}
     RETURNING o.{{.ID}} AS id, {{.PartitionText}} AS partition, COALESCE(o.{{.EventID}}::text, o.{{.ID}}::text) AS event, c.error
 {{template "writeAuditRecords" .}};

@@ -4,5 +4,9 @@ SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition
 FROM {{.Table}} AS o
 WHERE {{template "matchesReplay" .}}
   AND {{template "isNotReplayed" .}}
-ORDER BY {{if .SelectsWaiting}}o.{{.Order}}{{else}}o.{{.ReplayTime}}{{template "tieBreaker" .}}{{end}}
+{{- if .SelectsWaiting}}
+ORDER BY o.{{.Order}}
+{{- else}}
+ORDER BY o.{{.ReplayTime}}{{template "tieBreaker" .}}
+{{- end}}
 LIMIT @limit::int8;

@@ -24,8 +24,12 @@ SELECT o.tableoid, o.ctid AS tid,
        CASE WHEN 'size' <> ALL (@omitted::text[]) THEN octet_length({{.Payload}}) END AS size,
        CASE WHEN 'headers' <> ALL (@omitted::text[]) THEN {{.HeadersText}} END AS headers,
        CASE WHEN 'payload' <> ALL (@omitted::text[]) THEN {{.Payload}} END AS payload,
-       {{if and .ByKey .Halt}}CASE WHEN 'blocked' <> ALL (@omitted::text[]) THEN {{template "orderingKey" .}} END AS ordering_key,
-       o.{{.Order}}::int8 AS number{{else}}0::int8 AS blocked{{end}},
+       {{- if and .ByKey .Halt}}
+       CASE WHEN 'blocked' <> ALL (@omitted::text[]) THEN {{template "orderingKey" .}} END AS ordering_key,
+       o.{{.Order}}::int8 AS number,
+       {{- else}}
+       0::int8 AS blocked,
+       {{- end}}
        COALESCE({{.AttemptsOrZero}}, 0) AS attempts, {{.CreatedOrNull}} AS created_at, o.{{.ReplayTime}} AS failed_at
 FROM {{.Table}} AS o
 {{if .ByAddress -}}
@@ -34,7 +38,9 @@ WHERE o.ctid = @tid::tid AND o.tableoid = @tableoid::oid AND ({{template "isRepl
 WHERE {{template "matchesReplay" .}}
 ORDER BY o.{{.ReplayTime}}{{template "tieBreaker" .}}
 LIMIT @limit::int8
-{{- end}}{{if and .ByKey .Halt}}) AS l) AS k
+{{- end}}
+{{- if and .ByKey .Halt}}
+) AS l) AS k
 CROSS JOIN LATERAL (
     SELECT count(*) AS blocked FROM (
         SELECT FROM {{.Table}} AS o
@@ -42,4 +48,5 @@ CROSS JOIN LATERAL (
           AND {{template "orderingKey" .}} = ANY (ARRAY[k.ordering_key]) AND o.{{.Order}} > k.number AND o.{{.Order}} <= k.next_number
         ORDER BY {{template "orderingKey" .}}, o.{{.Order}} LIMIT {{.BacklogCap}}) AS w
 ) AS b
-ORDER BY k.failed_at, k.number{{end}};
+ORDER BY k.failed_at, k.number
+{{- end}};

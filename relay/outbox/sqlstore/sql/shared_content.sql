@@ -3,17 +3,33 @@
 -- the size of text and bytea without reading them.
 {{define "content" -}}
 {{.TopicText}} AS topic, {{.RecordKey}} AS key,
-               {{if .JSONPayload}}CASE WHEN pg_column_size({{.JSONPayload}}) <= @max_bytes::int8 THEN {{.Payload}} END AS payload,
-               pg_column_size({{.JSONPayload}}) AS stored_payload{{else}}{{.Payload}} AS payload{{end}},
-               {{if .JSONHeaders}}CASE WHEN pg_column_size({{.JSONHeaders}}) <= @max_bytes::int8 THEN {{.HeadersText}} END AS headers,
-               pg_column_size({{.JSONHeaders}}) AS stored_headers{{else}}{{.HeadersText}} AS headers{{end}},
+               {{- if .JSONPayload}}
+               CASE WHEN pg_column_size({{.JSONPayload}}) <= @max_bytes::int8 THEN {{.Payload}} END AS payload,
+               pg_column_size({{.JSONPayload}}) AS stored_payload,
+               {{- else}}
+               {{.Payload}} AS payload,
+               {{- end}}
+               {{- if .JSONHeaders}}
+               CASE WHEN pg_column_size({{.JSONHeaders}}) <= @max_bytes::int8 THEN {{.HeadersText}} END AS headers,
+               pg_column_size({{.JSONHeaders}}) AS stored_headers,
+               {{- else}}
+               {{.HeadersText}} AS headers,
+               {{- end}}
                {{.CreatedOrNull}} AS created_at, {{.ContentType}} AS content_type, {{.ExtraColumns}} AS extra
 {{- end}}
 
 -- The size of the content c.
 {{define "contentBytes" -}}
-COALESCE(octet_length(c.payload), {{if .JSONPayload}}c.stored_payload, {{end}}0)::int8 + COALESCE(octet_length(c.key), 0)
-                + COALESCE(octet_length(c.headers), {{if .JSONHeaders}}c.stored_headers, {{end}}0)
+{{if .JSONPayload -}}
+    COALESCE(octet_length(c.payload), c.stored_payload, 0)::int8 + COALESCE(octet_length(c.key), 0)
+{{- else -}}
+    COALESCE(octet_length(c.payload), 0)::int8 + COALESCE(octet_length(c.key), 0)
+{{- end}}
+                {{- if .JSONHeaders}}
+                + COALESCE(octet_length(c.headers), c.stored_headers, 0)
+                {{- else}}
+                + COALESCE(octet_length(c.headers), 0)
+                {{- end}}
 {{- end}}
 
 -- The content e, or only its size if that is too large. So the size of a result is bounded.
@@ -27,7 +43,11 @@ e.topic, e.created_at, e.content_type, e.extra,
 
 -- An estimate that reads no payload, so that a damaged or huge one cannot fail the statement.
 {{define "estimatedBytes" -}}
-COALESCE({{if .JSONPayload}}pg_column_size({{.JSONPayload}}){{else}}octet_length({{.Payload}}){{end}}, 0) AS bytes
+{{if .JSONPayload -}}
+    COALESCE(pg_column_size({{.JSONPayload}}), 0) AS bytes
+{{- else -}}
+    COALESCE(octet_length({{.Payload}}), 0) AS bytes
+{{- end}}
 {{- end}}
 
 -- What can be told of row o without its payload and headers. Compressed JSON may be far larger than
@@ -35,8 +55,14 @@ COALESCE({{if .JSONPayload}}pg_column_size({{.JSONPayload}}){{else}}octet_length
 {{define "keyOnly" -}}
 o.{{.EventID}}::text AS event_id,
        CASE WHEN octet_length({{.RecordKey}}) <= @max_bytes::int8 THEN {{.RecordKey}} END AS key,
-       {{if .JSONPayload}}pg_column_compression({{.JSONPayload}}) IS NOT NULL OR {{end -}}
-       {{if .JSONHeaders}}pg_column_compression({{.JSONHeaders}}) IS NOT NULL{{else}}false{{end}} AS compressed
+       {{- if .JSONPayload}}
+       pg_column_compression({{.JSONPayload}}) IS NOT NULL OR
+       {{- end}}
+       {{- if .JSONHeaders}}
+       pg_column_compression({{.JSONHeaders}}) IS NOT NULL AS compressed
+       {{- else}}
+       false AS compressed
+       {{- end}}
 {{- end}}
 
 -- What names row o in statements, in the database's own encoding. These bytes can always be read.

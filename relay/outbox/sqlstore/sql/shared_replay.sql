@@ -1,10 +1,16 @@
 -- The rows that a replay selects. A row without a time, as an earlier publisher may leave it,
 -- counts as very old: it passes the upper bound of the time range, and fails any lower bound.
 {{define "matchesReplay" -}}
-{{if .SelectsWaiting}}{{template "isWaiting" .}}{{else}}{{template "isReplayable" .}}{{end}}
+{{if .SelectsWaiting -}}
+    {{template "isWaiting" .}}
+{{- else -}}
+    {{template "isReplayable" .}}
+{{- end}}
   AND ({{.SelectedTime}} < @before::timestamptz) IS NOT FALSE
-  AND (@since::timestamptz IS NULL OR {{.SelectedTime}} >= @since::timestamptz){{if .ByIDs}}
-  AND o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{end}}
+  AND (@since::timestamptz IS NULL OR {{.SelectedTime}} >= @since::timestamptz)
+  {{- if .ByIDs}}
+  AND o.{{.ID}} = ANY (@ids::{{.IDType}}[])
+  {{- end}}
   AND (@keys::text[] IS NULL OR {{.KeyText}} = ANY (@keys::text[]))
   AND {{template "hasSelectedTopic" .}}
   AND (@error_pattern::text IS NULL OR {{.ErrorText}} LIKE @error_pattern::text ESCAPE '')
@@ -39,8 +45,13 @@ RETURNING o.{{.ID}} AS id, {{.PartitionText}} AS partition, COALESCE(o.{{.EventI
 
 {{define "writeAuditRecords" -}}
 ), recorded AS (
-    INSERT INTO {{.AuditTable}} (replay, event, id, outbox, reason, requested_by, previous_error{{if .AuditHasName}}, outbox_name{{end}})
-    SELECT @replay::bytea, d.event, d.id::text, {{.TableName}}::regclass, @reason::text, @requested_by::text, min(d.error){{if .AuditHasName}}, {{.TableName}}{{end}}
+    {{- if .AuditHasName}}
+    INSERT INTO {{.AuditTable}} (replay, event, id, outbox, reason, requested_by, previous_error, outbox_name)
+    SELECT @replay::bytea, d.event, d.id::text, {{.TableName}}::regclass, @reason::text, @requested_by::text, min(d.error), {{.TableName}}
+    {{- else}}
+    INSERT INTO {{.AuditTable}} (replay, event, id, outbox, reason, requested_by, previous_error)
+    SELECT @replay::bytea, d.event, d.id::text, {{.TableName}}::regclass, @reason::text, @requested_by::text, min(d.error)
+    {{- end}}
     FROM replayed AS d
     GROUP BY d.event, d.id
 )

@@ -1,3 +1,12 @@
+-- The columns that identify row o, for a select list.
+{{define "idAndPartitionKey" -}}
+{{if .PartitionKey -}}
+    o.{{.ID}} AS id, o.{{.PartitionKey}} AS partition_key
+{{- else -}}
+    o.{{.ID}} AS id
+{{- end}}
+{{- end}}
+
 -- Ids may be unique only within a partition. The bounds let the executor skip partitions.
 {{define "andInPartitions" -}}
 {{if .PartitionKey}}
@@ -6,13 +15,19 @@
   AND ((o.{{.ID}}, o.{{.PartitionKey}}) = ANY (
           SELECT c.id, c.partition_key
           FROM unnest(@ids::{{.IDType}}[], @partitions::text[]::{{.PartitionType}}[]) AS c (id, partition_key)
-      )) IS TRUE{{end}}
+      )) IS TRUE
+{{- end}}
 {{- end}}
 
 -- Breaks ties in an ORDER BY by the ordering column. If that is a text of unlimited length, the
 -- indexes leave it out, and so does the ORDER BY.
 {{define "tieBreaker" -}}
 {{if .OrderIsIndexed}}, o.{{.Order}}{{end}}
+{{- end}}
+
+-- Like "tieBreaker", for the columns of an index.
+{{define "indexTieBreaker" -}}
+{{if .OrderIsIndexed}}, {{.Order}}{{end}}
 {{- end}}
 
 -- The time since which a row has waited, from the columns since (its due time) and created. If the
@@ -35,7 +50,8 @@ LEAST({{template "sequenceRead" .}}, {{template "sequenceRead" .}})
 
 -- Every search for rows by their state, and every index, is limited to the rows of the filter.
 {{define "andInFilter" -}}
-{{if .InFilter}} AND o.{{.InFilter}}{{end}}{{template "andInReadPartitions" .}}
+{{if .InFilter}} AND o.{{.InFilter}}{{end}}
+{{- template "andInReadPartitions" .}}
 {{- end}}
 
 -- Excludes the empty partitions. The bounds are constants, so that the planner can prune them.

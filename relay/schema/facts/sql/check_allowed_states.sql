@@ -3,7 +3,11 @@
 /* relayfleet:check_allowed_states */
 SELECT {{.Status}}::text AS status,
        {{.LeaseUntil}} IS NOT NULL AS has_lease,
-       {{if .FailedAt}}{{.FailedAt}} IS NOT NULL{{else}}false{{end}} AS has_failed_at,
+       {{- if .FailedAt}}
+       {{.FailedAt}} IS NOT NULL AS has_failed_at,
+       {{- else}}
+       false AS has_failed_at,
+       {{- end}}
        bool_or(({{.Constraint}}) IS NOT FALSE) AS allowed
 FROM ({{.SyntheticRows}}) AS synthetic
 GROUP BY 1, 2, 3;

@@ -3,6 +3,10 @@
 SELECT (pg_identify_object('pg_class'::regclass::oid, c.conrelid, 0)).identity || '.' || c.conname::text AS name
 FROM pg_constraint AS c
 WHERE c.contype = 'f' AND c.conparentid = 0
-  AND c.confrelid = {{if .DeletesFromPartitions}}ANY (@table_oid::oid || ARRAY(SELECT relid::oid FROM pg_partition_tree(@table_oid::oid::regclass))){{else}}@table_oid::oid{{end}}
+  {{- if .DeletesFromPartitions}}
+  AND c.confrelid = ANY (@table_oid::oid || ARRAY(SELECT relid::oid FROM pg_partition_tree(@table_oid::oid::regclass)))
+  {{- else}}
+  AND c.confrelid = @table_oid::oid
+  {{- end}}
 ORDER BY 1
 LIMIT 10;

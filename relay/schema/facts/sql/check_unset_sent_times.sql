@@ -4,8 +4,12 @@
 /* relayfleet:check_unset_sent_times */
 SELECT EXISTS (
     SELECT FROM (
-        SELECT * FROM {{if .Position}}{{.WholeTable}}
-        WHERE {{.Column}} BETWEEN {{.Position}} - 999 AND {{.Position}}{{else}}{{.Table}}{{end}}
+        {{- if .Position}}
+        SELECT * FROM {{.WholeTable}}
+        WHERE {{.Column}} BETWEEN {{.Position}} - 999 AND {{.Position}}
+        {{- else}}
+        SELECT * FROM {{.Table}}
+        {{- end}}
         ORDER BY {{.Column}} DESC LIMIT 100) AS newest
     WHERE {{.Condition}}
 ) AS found;
