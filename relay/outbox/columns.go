@@ -106,7 +106,9 @@ var (
 		// These types can be sorted and named in a cast.
 		"partition_key": slices.Concat(keys, timestamps, []string{"smallint", "numeric", typeBoolean, "date"}),
 		"header":        printable, "topic_part": printable, "filter": labels,
-		settings.RoleRecordName: labels, settings.RoleEventType: labels, settings.RoleTraceContext: slices.Concat(texts, []string{"jsonb", "json"}),
+		settings.RoleRecordName:   labels,
+		settings.RoleEventType:    labels,
+		settings.RoleTraceContext: slices.Concat(texts, []string{"jsonb", "json"}),
 	}
 	// writtenRoles need UPDATE as well as SELECT.
 	writtenRoles = []string{
@@ -138,7 +140,8 @@ func (s Columns) Problems(m Mapping) (problems []*problem.Problem) {
 			return exists && !slices.Contains(supportedTypes[role], c.Type)
 		}},
 		{problem.PermissionDenied, "the role lacks SELECT or UPDATE on columns", func(role string, c Column, exists bool) bool {
-			return exists && (!c.Readable || slices.Contains(writtenRoles, role) && !c.Writable)
+			lacksUpdate := slices.Contains(writtenRoles, role) && !c.Writable
+			return exists && (!c.Readable || lacksUpdate)
 		}},
 	} {
 		var roles, columns []string
@@ -152,7 +155,11 @@ func (s Columns) Problems(m Mapping) (problems []*problem.Problem) {
 			}
 		}
 		if len(roles) > 0 {
-			problems = append(problems, &problem.Problem{Code: check.code, Details: roles, Err: fmt.Errorf("%s: %s", check.message, strings.Join(columns, ", "))})
+			problems = append(problems, &problem.Problem{
+				Code:    check.code,
+				Details: roles,
+				Err:     fmt.Errorf("%s: %s", check.message, strings.Join(columns, ", ")),
+			})
 		}
 	}
 	return problems
@@ -161,8 +168,14 @@ func (s Columns) Problems(m Mapping) (problems []*problem.Problem) {
 // SettingOf returns the key of the settings that maps a role.
 func SettingOf(role string) string {
 	if key, ok := map[string]string{
-		"event_id": "columns.eventID", "header": "mapping.headers", "topic_part": "topicFrom.template", "filter": "mapping.filter", "statuses": "statuses",
-		settings.RoleRecordName: "schemaRegistry.recordNameFrom", settings.RoleEventType: "cloudEvents.typeFrom", settings.RoleTraceContext: "tracing.contextColumn",
+		"event_id":                "columns.eventID",
+		"header":                  "mapping.headers",
+		"topic_part":              "topicFrom.template",
+		"filter":                  "mapping.filter",
+		"statuses":                "statuses",
+		settings.RoleRecordName:   "schemaRegistry.recordNameFrom",
+		settings.RoleEventType:    "cloudEvents.typeFrom",
+		settings.RoleTraceContext: "tracing.contextColumn",
 	}[role]; ok {
 		return key
 	}

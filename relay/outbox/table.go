@@ -42,7 +42,12 @@ type Mapping = settings.TableMapping
 
 // Capabilities returns the optional features that a table with this mapping supports.
 func Capabilities(m Mapping) event.Capabilities {
-	return event.Capabilities{HasAttempts: m.Attempts != "", HasFailedStatus: m.RecordsFailed(), HasCreatedAt: m.CreatedAt != "", HasClaimToken: m.ClaimToken != ""}
+	return event.Capabilities{
+		HasAttempts:     m.Attempts != "",
+		HasFailedStatus: m.RecordsFailed(),
+		HasCreatedAt:    m.CreatedAt != "",
+		HasClaimToken:   m.ClaimToken != "",
+	}
 }
 
 // Exists reports whether the database has a relation with the table's name.

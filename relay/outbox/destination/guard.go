@@ -110,7 +110,11 @@ func (g *Guard) Confirm(ctx context.Context, approveMove func(ctx context.Contex
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	wanted, knowsCluster := g.wanted()
-	if !knowsCluster || wanted == g.confirmed && g.Allows(wanted.ClusterID) && time.Since(g.confirmedAt) < ConfirmEvery {
+	if !knowsCluster {
+		return nil
+	}
+	isConfirmed := wanted == g.confirmed && g.Allows(wanted.ClusterID)
+	if isConfirmed && time.Since(g.confirmedAt) < ConfirmEvery {
 		return nil
 	}
 	found, err := g.read(ctx, g.related, nearOutbox)
@@ -145,7 +149,9 @@ func (g *Guard) Confirm(ctx context.Context, approveMove func(ctx context.Contex
 }
 
 // noteCluster keeps Status.Cluster up to date. A missing id on either side is no move.
-func (g *Guard) noteCluster(ctx context.Context, records []record, id string, approveMove func(context.Context, string, string) error) error {
+func (g *Guard) noteCluster(
+	ctx context.Context, records []record, id string, approveMove func(context.Context, string, string) error,
+) error {
 	if id == "" {
 		return nil
 	}
@@ -198,8 +204,9 @@ func (g *Guard) judgeAll(records []record, own record, knowsCluster bool) (err e
 // hasRecorded says whether found is the record that this process has confirmed as its own. That is
 // how a relay whose fleet has neither UID nor name recognizes its record.
 func (g *Guard) hasRecorded(found record) bool {
-	return g.recordedCluster != nil && found.ClusterID == *g.recordedCluster && found.hasSameTopics(g.own) &&
-		found.FleetUID == g.own.FleetUID && found.FleetName == g.own.FleetName
+	isRecordedCluster := g.recordedCluster != nil && found.ClusterID == *g.recordedCluster
+	namesThisFleet := found.FleetUID == g.own.FleetUID && found.FleetName == g.own.FleetName
+	return isRecordedCluster && found.hasSameTopics(g.own) && namesThisFleet
 }
 
 // RefusedError says that another fleet has recorded another destination for the table.
@@ -257,7 +264,8 @@ func (g *Guard) record(ctx context.Context, found stored, wanted record) (record
 	}
 	wanted.HasPublished = wanted.HasPublished || slices.ContainsFunc(found.records, func(r record) bool { return r.HasPublished })
 	previous := wanted
-	if i := slices.IndexFunc(found.records, func(r record) bool { return r.StoredIn == wanted.StoredIn && r.outbox() == wanted.outbox() }); i >= 0 {
+	isSameRow := func(r record) bool { return r.StoredIn == wanted.StoredIn && r.outbox() == wanted.outbox() }
+	if i := slices.IndexFunc(found.records, isSameRow); i >= 0 {
 		previous = found.records[i]
 		if previous.hasSameContent(wanted) {
 			return wanted, nil
@@ -283,7 +291,8 @@ type UnnamedError struct {
 }
 
 func (e *UnnamedError) Error() string {
-	return fmt.Sprintf("the fleet has published with %[1]s %[2]q, so it does not create %[1]s %[3]q: correct the %[1]s, or write destination.replaces.%[1]s: %[2]q"+
+	return fmt.Sprintf("the fleet has published with %[1]s %[2]q, so it does not create %[1]s %[3]q: "+
+		"correct the %[1]s, or write destination.replaces.%[1]s: %[2]q"+
 		"; a further fleet needs a fleet.name and a table of its own", e.Key, e.Previous, e.New)
 }
 

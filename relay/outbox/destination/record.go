@@ -77,13 +77,15 @@ const (
 
 func judge(found, own record, replaces settings.Replaced) verdict {
 	replaces.Table = "" // It allows a new table, and says nothing about a destination.
+	namesEveryChange := isNamed(replaces.ClusterID, found.ClusterID, own.ClusterID) &&
+		isNamed(replaces.Topic, found.Topic, own.Topic) &&
+		isNamed(replaces.TopicFrom, found.topicFrom(), own.topicFrom())
 	switch {
 	case found.hasSameFleet(own):
 		return ofThisFleet
 	case found.ClusterID == own.ClusterID && found.hasSameTopics(own):
 		return sameDestination
-	case replaces != settings.Replaced{} && isNamed(replaces.ClusterID, found.ClusterID, own.ClusterID) &&
-		isNamed(replaces.Topic, found.Topic, own.Topic) && isNamed(replaces.TopicFrom, found.topicFrom(), own.topicFrom()):
+	case replaces != settings.Replaced{} && namesEveryChange:
 		return replaced
 	default:
 		return refused
@@ -95,7 +97,8 @@ func judge(found, own record, replaces settings.Replaced) verdict {
 // change, or if the record has no value for it.
 func isNamed[T comparable](written, recorded, own T) bool {
 	var none T
-	return written == recorded || written == none && (recorded == own || recorded == none)
+	mayBeOmitted := recorded == own || recorded == none
+	return written == recorded || (written == none && mayBeOmitted)
 }
 
 // predecessor returns the record that says what a fleet has published to so far: that of its table,
@@ -107,7 +110,8 @@ func predecessor(all []record, own record) (record, bool) {
 	}
 	ofFleet := slices.DeleteFunc(slices.Clone(all), func(r record) bool {
 		areNameless := r.FleetUID+r.FleetName+own.FleetUID+own.FleetName == ""
-		return !r.hasSameFleet(own) && (!areNameless || !r.hasSameTopics(own))
+		belongsToFleet := r.hasSameFleet(own) || (areNameless && r.hasSameTopics(own))
+		return !belongsToFleet
 	})
 	if !slices.ContainsFunc(ofFleet, func(r record) bool { return r.HasPublished }) {
 		return record{}, false

@@ -50,7 +50,10 @@ func (g *Guard) read(ctx context.Context, tables []outbox.Table, where search) (
 		MayWrite bool
 	}
 	places, err := postgres.QueryRows[place](ctx, g.db, templates.Render("destination_find", nil), pgx.StrictNamedArgs{
-		"name": sqlstore.DestinationTableName, "outbox_schema": g.own.OutboxSchema, "own_schema": g.own.outbox().SharedSchema(), "everywhere": where == everywhere,
+		"name":          sqlstore.DestinationTableName,
+		"outbox_schema": g.own.OutboxSchema,
+		"own_schema":    g.own.outbox().SharedSchema(),
+		"everywhere":    where == everywhere,
 	})
 	if err != nil {
 		return found, fmt.Errorf("look for the table of destinations: %w", err)
@@ -60,7 +63,10 @@ func (g *Guard) read(ctx context.Context, tables []outbox.Table, where search) (
 		names = append(names, t.Name)
 	}
 	for _, p := range places {
-		records, err := postgres.QueryRows[record](ctx, g.db, templates.Render("destination_read", tableIn(p.Schema)), pgx.StrictNamedArgs{"tables": names, "fleet_name": g.own.FleetName})
+		records, err := postgres.QueryRows[record](ctx, g.db, templates.Render("destination_read", tableIn(p.Schema)), pgx.StrictNamedArgs{
+			"tables":     names,
+			"fleet_name": g.own.FleetName,
+		})
 		if err != nil {
 			return found, fmt.Errorf("read the table's destination: %w", err)
 		}
@@ -78,10 +84,20 @@ func (g *Guard) read(ctx context.Context, tables []outbox.Table, where search) (
 // write stores r. It fails with errChanged if the stored record no longer names the same fleet as
 // previous.
 func (g *Guard) write(ctx context.Context, r, previous record) error {
-	written, err := postgres.QueryRows[struct{ Written bool }](ctx, g.db, templates.Render("destination_write", tableIn(r.StoredIn)), pgx.StrictNamedArgs{
-		"outbox_schema": r.OutboxSchema, "outbox_table": r.OutboxTable, "fleet_uid": r.FleetUID, "fleet_name": r.FleetName, "cluster_id": r.ClusterID,
-		"topic": r.Topic, "topic_from_column": r.TopicFromColumn, "topic_from_template": r.TopicFromTemplate, "has_published": r.HasPublished,
-		"outbox": r.outbox().SQL(), "previous_uid": previous.FleetUID, "previous_name": previous.FleetName,
+	sql := templates.Render("destination_write", tableIn(r.StoredIn))
+	written, err := postgres.QueryRows[struct{ Written bool }](ctx, g.db, sql, pgx.StrictNamedArgs{
+		"outbox_schema":       r.OutboxSchema,
+		"outbox_table":        r.OutboxTable,
+		"fleet_uid":           r.FleetUID,
+		"fleet_name":          r.FleetName,
+		"cluster_id":          r.ClusterID,
+		"topic":               r.Topic,
+		"topic_from_column":   r.TopicFromColumn,
+		"topic_from_template": r.TopicFromTemplate,
+		"has_published":       r.HasPublished,
+		"outbox":              r.outbox().SQL(),
+		"previous_uid":        previous.FleetUID,
+		"previous_name":       previous.FleetName,
 	})
 	if err == nil && len(written) == 0 {
 		return errChanged
@@ -90,7 +106,8 @@ func (g *Guard) write(ctx context.Context, r, previous record) error {
 }
 
 func (g *Guard) delete(ctx context.Context, r record) error {
-	_, err := postgres.QueryRows[struct{ Deleted bool }](ctx, g.db, templates.Render("destination_delete", tableIn(r.StoredIn)), pgx.StrictNamedArgs{
+	sql := templates.Render("destination_delete", tableIn(r.StoredIn))
+	_, err := postgres.QueryRows[struct{ Deleted bool }](ctx, g.db, sql, pgx.StrictNamedArgs{
 		"outbox_schema": r.OutboxSchema, "outbox_table": r.OutboxTable, "fleet_uid": r.FleetUID, "fleet_name": r.FleetName,
 	})
 	return err

@@ -46,7 +46,10 @@ func (o *Ownership) endHungTransactions(ctx context.Context) (isOwn bool) {
 		IsOwn, IsEnded bool
 	}
 	hung, _ := queryRows[row](ctx, postgres.Guard(o.conn), "ownership_hung", pgx.StrictNamedArgs{
-		"connection_key": postgres.ConnectionLockKey, "relay_key": relayLockKey, "relay_id": o.db.RelayID(), "silence": o.db.StatementTimeout(),
+		"connection_key": postgres.ConnectionLockKey,
+		"relay_key":      relayLockKey,
+		"relay_id":       o.db.RelayID(),
+		"silence":        o.db.StatementTimeout(),
 	})
 	for _, backend := range hung {
 		isOwn = isOwn || backend.IsOwn

@@ -77,7 +77,8 @@ func summarizeLocks(locks []lock, fleet, configHash uint32) lockHolders {
 			o.otherConfigHash = o.otherConfigHash || l.value != configHash
 		}
 	}
-	o.orphanedClaim = len(locks) > 0 && o.fleet == nil && !o.peers && !o.otherConfigHash
+	hasKnownHolder := o.fleet != nil || o.peers || o.otherConfigHash
+	o.orphanedClaim = len(locks) > 0 && !hasKnownHolder
 	return o
 }
 

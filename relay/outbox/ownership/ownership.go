@@ -107,8 +107,11 @@ func (o *Ownership) Keep(ctx context.Context) error {
 	if o.db.Pooling() == settings.PoolingTransaction {
 		return o.keepWithoutLocks(ctx)
 	}
-	if o.heldID != 0 && (o.sessionID.Load() == 0 || o.heartbeat(ctx) != nil || o.endHungTransactions(ctx)) {
-		o.end(ctx)
+	if o.heldID != 0 {
+		isSessionLost := o.sessionID.Load() == 0 || o.heartbeat(ctx) != nil
+		if isSessionLost || o.endHungTransactions(ctx) {
+			o.end(ctx)
+		}
 	}
 	if o.heldID != 0 {
 		return nil
@@ -281,7 +284,8 @@ func (o *Ownership) checkAvailable(ctx context.Context, seen lockHolders) error 
 		w.owner = seen.fleet
 		return ownedBy(*seen.fleet)
 	case seen.otherConfigHash:
-		return previousRelaysActive("relays of this fleet still use the table with incompatible settings, such as another delivery, ordering or mapping: this one starts when they have stopped")
+		return previousRelaysActive("relays of this fleet still use the table with incompatible settings, " +
+			"such as another delivery, ordering or mapping: this one starts when they have stopped")
 	case seen.orphanedClaim:
 		return previousRelaysActive("a relay that lost table ownership is still claiming")
 	case seen.peers:
@@ -312,7 +316,9 @@ func (o *Ownership) checkLeasesExpired(ctx context.Context, q postgres.Querier) 
 
 func ownedBy(fleet uint32) error {
 	return &problem.Problem{
-		Code: problem.TableOwnedBy, Details: []string{fmt.Sprintf("%08x", fleet)}, Err: errors.New("another fleet owns the table: this one takes over when those relays have stopped"),
+		Code:    problem.TableOwnedBy,
+		Details: []string{fmt.Sprintf("%08x", fleet)},
+		Err:     errors.New("another fleet owns the table: this one takes over when those relays have stopped"),
 	}
 }
 
@@ -355,7 +361,11 @@ func (o *Ownership) QueueCheck(batch *pgx.Batch) {
 		return
 	}
 	t, sessionID := o.config.Table, o.sessionID.Load()
-	args := pgx.StrictNamedArgs{"claim_key": signed(key(claimLock, t)), "session_key": signed(key(sessionLock, t)), "session_id": signed(sessionID)}
+	args := pgx.StrictNamedArgs{
+		"claim_key":   signed(key(claimLock, t)),
+		"session_key": signed(key(sessionLock, t)),
+		"session_id":  signed(sessionID),
+	}
 	batch.Queue(guardSQL, args).QueryRow(func(row pgx.Row) error {
 		err := row.Scan(nil)
 		if reason := postgres.GuardReason(err); reason != "" {

@@ -35,7 +35,9 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	return backlog, nil
 }
 
-func (s *Store) countBlocked(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, backlog *event.Backlog, waiting *sqlstore.WaitingRows) error {
+func (s *Store) countBlocked(
+	ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, backlog *event.Backlog, waiting *sqlstore.WaitingRows,
+) error {
 	keys, err := sqlstore.QueryOne(ctx, s.Table, conn, pgx.RowToStructByName[orderedBacklog], stmts.Get("backlog_ordered"), nil)
 	switch problem := postgres.Classify(err); {
 	case problem == nil:

@@ -71,7 +71,8 @@ func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (event.Ba
 		return event.Batch{}, fmt.Errorf("claim: %d rows are not a positive number", request.Rows)
 	}
 	var pending *pendingClaim
-	err := s.WithCheckedTable(context.WithoutCancel(ctx), func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
+	uncancelled := context.WithoutCancel(ctx)
+	err := s.WithCheckedTable(uncancelled, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
 		if err := s.beforeClaim(ctx, conn, stmts); err != nil {
 			return err
 		}
@@ -96,7 +97,9 @@ func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqls
 	return s.MayClaim(stmts)
 }
 
-func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, request event.ClaimRequest) (*pendingClaim, error) {
+func (s *Store) claim(
+	ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, request event.ClaimRequest,
+) (*pendingClaim, error) {
 	pending, err := s.claimPastRefusing(ctx, conn, stmts, request)
 	if err == nil && pending.scanIncomplete && len(pending.taken) == 0 {
 		// Scan the rest at once: an empty claim makes the claimer sleep.
@@ -212,7 +215,8 @@ func (s *Store) commitClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqls
 	plan := s.planScan(pending.started)
 	pending.plan = plan
 	pending.mayScanKeys = plan.mayScanKeys && plan.scanRange == lookbackScan
-	pending.scanIncomplete = s.config.Order.ByKey && !pending.request.SuspectedPoison && (plan.scanRange != fullScan || plan.nextKey != nil)
+	startsMidway := plan.scanRange != fullScan || plan.nextKey != nil
+	pending.scanIncomplete = s.config.Order.ByKey && !pending.request.SuspectedPoison && startsMidway
 	tx := &pgx.Batch{}
 	s.QueueOwnershipCheck(tx)
 	if s.config.Order.ByKey {
@@ -237,7 +241,12 @@ func (s *Store) commitClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqls
 	}
 	s.recordScan(pending, plan.scanRange)
 	slices.SortFunc(pending.taken, func(a, b claimedRow) int {
-		return cmp.Or(cmp.Compare(a.ordinal.Int64, b.ordinal.Int64), a.due.Compare(b.due), cmp.Compare(len(a.id), len(b.id)), cmp.Compare(a.id, b.id))
+		return cmp.Or(
+			cmp.Compare(a.ordinal.Int64, b.ordinal.Int64),
+			a.due.Compare(b.due),
+			cmp.Compare(len(a.id), len(b.id)),
+			cmp.Compare(a.id, b.id),
+		)
 	})
 	return nil
 }

@@ -57,7 +57,8 @@ func (c Config) ClaimedUntil(ctx context.Context, q postgres.Querier, known bool
 		return now, until, err
 	}
 	stmt := c.dialect().Render("claimed_until", sqlstore.Layout{Columns: shape})
-	found, err := q.Query(ctx, stmt.SQL, stmt.Args(pgx.NamedArgs{"config_hash": fmt.Sprintf("%08x", c.ConfigHash()), "count_all": known})...)
+	args := pgx.NamedArgs{"config_hash": fmt.Sprintf("%08x", c.ConfigHash()), "count_all": known}
+	found, err := q.Query(ctx, stmt.SQL, stmt.Args(args)...)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}

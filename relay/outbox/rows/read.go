@@ -91,7 +91,8 @@ func (s *Store) renewWhileReading(ctx context.Context, c *claim, b *event.Batch)
 			case <-time.After(s.config.Lease / 3):
 			}
 			begun := time.Now()
-			if counts, err := s.Renew(ctx, event.Batch{Claim: c, Events: make([]event.Event, len(c.ids))}); err == nil && counts.Stale == 0 {
+			counts, err := s.Renew(ctx, event.Batch{Claim: c, Events: make([]event.Event, len(c.ids))})
+			if err == nil && counts.Stale == 0 {
 				b.Started = begun
 			}
 		}

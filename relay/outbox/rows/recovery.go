@@ -150,7 +150,9 @@ func (s *Store) takeBack(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstor
 	claims := s.takeSurvivals()
 	for i, c := range claims {
 		args := pgx.NamedArgs{
-			"isolated_token": c.token.String(), "token": withVersion(c.token, ordinaryVersion).String(), "age": time.Since(c.started) + takeBackSlack,
+			"isolated_token": c.token.String(),
+			"token":          withVersion(c.token, ordinaryVersion).String(),
+			"age":            time.Since(c.started) + takeBackSlack,
 		}
 		tx, first := &pgx.Batch{}, stmts.Get("take_back")
 		tx.Queue(first.SQL, first.Args(args)...)
@@ -186,7 +188,8 @@ const maxPeriods = 16
 // is no outage, because a row may have caused it.
 func isOutage(code problem.Code) bool {
 	switch code {
-	case problem.Unreachable, problem.StandbyMissing, problem.ReadOnly, problem.TLSFailed, problem.AuthenticationFailed, problem.DatabaseMissing:
+	case problem.Unreachable, problem.StandbyMissing, problem.ReadOnly,
+		problem.TLSFailed, problem.AuthenticationFailed, problem.DatabaseMissing:
 		return true
 	}
 	return false

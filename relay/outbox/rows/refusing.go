@@ -97,7 +97,9 @@ func (r *refusingRows) due(othersWork bool) []refusingRow {
 		return nil
 	}
 	due := r.unblamed()
-	if len(due) == 0 || !othersWork && min(len(due), r.inARow) < 2 {
+	canBlame := othersWork && len(due) > 0
+	wholeTableMayRefuse := min(len(due), r.inARow) >= 2
+	if !canBlame && !wholeTableMayRefuse {
 		if time.Now().Before(r.reviewAt) {
 			return nil
 		}
@@ -168,7 +170,9 @@ func mayBeRefusal(err error) bool {
 
 // claimPastRefusing runs a claim. If rows make it fail, it finds those rows and repeats the claim
 // without them, until the claim succeeds or searchTime is over.
-func (s *Store) claimPastRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, request event.ClaimRequest) (*pendingClaim, error) {
+func (s *Store) claimPastRefusing(
+	ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, request event.ClaimRequest,
+) (*pendingClaim, error) {
 	for end := time.Now().Add(searchTime); ; {
 		pending := s.newPendingClaim(request)
 		err := s.commitClaim(ctx, conn, stmts, pending)
@@ -188,7 +192,9 @@ func (s *Store) claimPastRefusing(ctx context.Context, conn *pgxpool.Conn, stmts
 
 // findRefusing searches the rows of a failed claim for those that refuse, and adds them to the set
 // that claims skip. It reports whether it has added any.
-func (s *Store) findRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, failed *pendingClaim, end time.Time) (found bool) {
+func (s *Store) findRefusing(
+	ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, failed *pendingClaim, end time.Time,
+) (found bool) {
 	if s.tryClaim(ctx, conn, stmts, failed, nil) != nil { // The statement fails without any row.
 		return false
 	}
@@ -196,7 +202,8 @@ func (s *Store) findRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sql
 	if failed.request.SuspectedPoison {
 		list = stmts.Get("refusing_suspects", failed.flags...)
 	} else {
-		list = stmts.Limited(claimStatement(s.config.Order, failed.plan.scanRange), failed.request.Rows, append([]string{listsOnly}, failed.flags...)...)
+		flags := append([]string{listsOnly}, failed.flags...)
+		list = stmts.Limited(claimStatement(s.config.Order, failed.plan.scanRange), failed.request.Rows, flags...)
 	}
 	listed, err := sqlstore.QueryAll(ctx, s.Table, conn, pgx.RowToStructByName[listedRow], list, s.claimArgs(failed))
 	if err != nil {
@@ -217,7 +224,10 @@ func (s *Store) findRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sql
 
 // bisect yields the rows that cannot be claimed alone, each with its error, until yield returns
 // false.
-func (s *Store) bisect(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, like *pendingClaim, rows []refusingRow, yield func(refusingRow) bool) error {
+func (s *Store) bisect(
+	ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements,
+	like *pendingClaim, rows []refusingRow, yield func(refusingRow) bool,
+) error {
 	_, err := sqlstore.NarrowDown(rows, mayBeRefusal, func(some []refusingRow) error {
 		err := s.tryClaim(ctx, conn, stmts, like, some)
 		if len(some) == 1 && mayBeRefusal(err) {
@@ -232,10 +242,13 @@ func (s *Store) bisect(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.
 }
 
 // tryClaim claims the rows and rolls back.
-func (s *Store) tryClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, like *pendingClaim, rows []refusingRow) error {
+func (s *Store) tryClaim(
+	ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, like *pendingClaim, rows []refusingRow,
+) error {
 	trial := stmts.Get("refusing_trial")
 	_, err := s.DB().Reader(conn.Conn()).Try(ctx,
-		postgres.NewRead(stmts.Get("refusing_constraints").SQL), postgres.NewRead(trial.SQL, trial.Args(withListed(s.claimArgs(like), rows...))...))
+		postgres.NewRead(stmts.Get("refusing_constraints").SQL),
+		postgres.NewRead(trial.SQL, trial.Args(withListed(s.claimArgs(like), rows...))...))
 	return err
 }
 
@@ -264,9 +277,11 @@ func (s *Store) reviewRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *s
 	}
 	var left []refusingRow
 	err := s.bisect(ctx, conn, stmts, pending, due, func(row refusingRow) bool {
-		isCertain := othersWork || sqlstore.IsEncodingError(row.err) && !sqlstore.IsCausedByTrigger(row.err)
+		isBadlyEncoded := sqlstore.IsEncodingError(row.err) && !sqlstore.IsCausedByTrigger(row.err)
+		isCertain := othersWork || isBadlyEncoded
 		isFailed := isCertain && s.failRefusing(ctx, conn, stmts, row)
-		if reason, _ := row.reason(); isFailed || !row.isLogged || isCertain && !row.isBlamed {
+		isNewlyBlamed := isCertain && !row.isBlamed
+		if reason, _ := row.reason(); isFailed || !row.isLogged || isNewlyBlamed {
 			pending.unclaimable = append(pending.unclaimable, event.UnclaimableRow{Row: row.ID, Reason: reason, IsFailed: isFailed})
 		}
 		row.isBlamed = row.isBlamed || isCertain
@@ -298,6 +313,7 @@ func (s *Store) failRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sql
 	reason, message := row.reason()
 	tx := &pgx.Batch{}
 	s.QueueOwnershipCheck(tx)
-	tag, err := s.RunIn(ctx, conn, tx, stmts.Get("refusing_fail"), withListed(pgx.NamedArgs{"reason": sqlstore.PrintableASCII(reason + message)}, row))
+	args := withListed(pgx.NamedArgs{"reason": sqlstore.PrintableASCII(reason + message)}, row)
+	tag, err := s.RunIn(ctx, conn, tx, stmts.Get("refusing_fail"), args)
 	return err == nil && tag.RowsAffected() > 0
 }

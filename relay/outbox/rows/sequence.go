@@ -30,7 +30,8 @@ type sequenceWatch struct {
 
 func (w sequenceWatch) needsComparison(pending *pendingClaim) bool {
 	isAbove := func(row claimedRow) bool { return row.ordinal.Valid && row.ordinal.Int64 > pending.sequencePosition }
-	return pending.sequencePosition < w.sequencePosition || slices.ContainsFunc(pending.taken, isAbove) || pending.started.Sub(w.comparedAt) >= compareEvery
+	wasSetBack := pending.sequencePosition < w.sequencePosition
+	return wasSetBack || slices.ContainsFunc(pending.taken, isAbove) || pending.started.Sub(w.comparedAt) >= compareEvery
 }
 
 // checkSequence runs between a claim and the reading of its rows.

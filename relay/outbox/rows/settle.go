@@ -248,7 +248,8 @@ type rowAfterUpdate struct {
 
 // isOurs says whether this relay's claim is still the row's latest.
 func (r rowAfterUpdate) isOurs() bool {
-	return r.current.Generation == r.generation && (r.token == "" || r.current.Token.Valid && r.current.Token.String == r.token)
+	hasOurToken := r.current.Token.Valid && r.current.Token.String == r.token
+	return r.current.Generation == r.generation && (r.token == "" || hasOurToken)
 }
 
 // isReleased says whether this claim has already made the row READY again. It relies on the rule

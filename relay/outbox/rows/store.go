@@ -60,9 +60,10 @@ func (s *Store) recordError(ctx context.Context, operation string, err error) er
 	code := postgres.Classify(problem).Code
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// The caller's own timeout is no outage: a slow row may be its cause.
 	// Claims skip locked rows, so their lock timeout means that the whole table is locked.
-	if (isOutage(code) || operation == claiming && postgres.IsLockTimeout(err)) && ctx.Err() == nil {
+	isTableLocked := operation == claiming && postgres.IsLockTimeout(err)
+	// The caller's own timeout is no outage: a slow row may be its cause.
+	if (isOutage(code) || isTableLocked) && ctx.Err() == nil {
 		s.mu.outages.ongoing = true
 	}
 	return problem

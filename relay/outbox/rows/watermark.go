@@ -54,7 +54,10 @@ func (s *Store) recordScan(pending *pendingClaim, r scanRange) {
 
 func (s *Store) recordFailedScan(pending *pendingClaim, r scanRange, err error) {
 	overload := postgres.Classify(err).Overload
-	if pending.now.IsZero() || pending.request.SuspectedPoison || !overload && !sqlstore.IsCausedByRow(err) {
+	if pending.now.IsZero() || pending.request.SuspectedPoison {
+		return
+	}
+	if !overload && !sqlstore.IsCausedByRow(err) {
 		return
 	}
 	if overload {
@@ -157,7 +160,7 @@ func (w *watermark) byPriority(started time.Time) scanRange {
 // scans only recent rows, so the two kinds alternate. While full scans are expensive, most claims
 // scan only recent rows.
 func (w *watermark) byKey(started time.Time) (r scanRange, mayScanKeys bool) {
-	if w.dueTime.IsZero() || !w.congested && !w.fullScanMustWait(started) {
+	if w.dueTime.IsZero() || (!w.congested && !w.fullScanMustWait(started)) {
 		return fullScan, true
 	}
 	return lookbackScan, started.Sub(w.keyScanFailedAt) >= keyScanBackoff

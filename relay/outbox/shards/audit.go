@@ -59,7 +59,12 @@ func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 			snapshot.OldestRows = append(snapshot.OldestRows, event.OldestRow{Shard: s.Shard, Number: *s.Queued})
 		}
 		if s.Retry != nil && s.Due != nil {
-			snapshot.OldestRows = append(snapshot.OldestRows, event.OldestRow{Shard: s.Shard, IsRetry: true, Number: *s.Retry, Version: *s.Due})
+			snapshot.OldestRows = append(snapshot.OldestRows, event.OldestRow{
+				Shard:   s.Shard,
+				IsRetry: true,
+				Number:  *s.Retry,
+				Version: *s.Due,
+			})
 		}
 	}
 	return snapshot, nil

@@ -74,7 +74,8 @@ func (s *Store) sample(ctx context.Context, session *session) (found event.Backl
 		}
 		return err
 	})
-	if err == nil && extra.hasUnreadDelayed && !metDeadRows && session.cursor.View().ListedKeys() == nil {
+	mayHaveMissedDeadRows := extra.hasUnreadDelayed && !metDeadRows
+	if err == nil && mayHaveMissedDeadRows && session.cursor.View().ListedKeys() == nil {
 		metDeadRows, err = s.scanFurtherKeys(ctx, session)
 	}
 	return found, metDeadRows, err

@@ -147,7 +147,8 @@ func (c *connection) buildBatch(ctx context.Context, claim *claim) (event.Batch,
 	// transactions. The next claim would list the same rows, so More must not be set, or the claimer
 	// would spin.
 	isStuck := isFull && len(claim.rows)+claim.blocked+len(claim.poisonFailed) == 0
-	batch.More = (batch.More || isFull || claim.leavesShardsUnscanned) && !isStuck
+	mayHaveRowsLeft := batch.More || isFull || claim.leavesShardsUnscanned
+	batch.More = mayHaveRowsLeft && !isStuck
 	c.load.claimed(time.Now(), len(claim.rows)+claim.blocked, c.planner.shardsWithRowsLeft(), c.cursor.View().Highest())
 	return batch, nil
 }
@@ -283,7 +284,7 @@ func (c *connection) recordSent(ctx context.Context, claim *claim, some []*row) 
 	removable := c.removable(claim, some)
 	if c.canSettleByCTID(claim) {
 		done, err := c.settleByCTID(ctx, claim, removable, nil)
-		if _, isServerError := errors.AsType[*pgconn.PgError](err); done || err != nil && !isServerError {
+		if _, isServerError := errors.AsType[*pgconn.PgError](err); done || (err != nil && !isServerError) {
 			return len(some), err
 		}
 	}
@@ -386,7 +387,8 @@ func (s *Store) MayDeferSettle(b event.Batch) bool {
 }
 
 func (c *claim) maySettleWithNextClaim() bool {
-	return len(c.scans) > 0 && !c.needsCrashEntry && !c.entry.IsRepeat() && c.session.owner.HasFreshLease() && len(c.session.planner.pendingRows()) == 0
+	isOrdinaryBatch := len(c.scans) > 0 && !c.needsCrashEntry && !c.entry.IsRepeat()
+	return isOrdinaryBatch && c.session.owner.HasFreshLease() && len(c.session.planner.pendingRows()) == 0
 }
 
 // SettleAndClaim records all events of b as published, finishes b and claims the next batch, in one
@@ -405,7 +407,8 @@ func (s *Store) SettleAndClaim(ctx context.Context, b event.Batch) (next event.B
 	})
 	// Under a backlog the caller is a worker, and the claimer does not see the result. Wake the
 	// claimer if this worker has run out of events, or if there is enough work for other workers too.
-	if settled && b.More && (len(next.Events) == 0 || next.More) {
+	needsClaimer := len(next.Events) == 0 || next.More
+	if settled && b.More && needsClaimer {
 		s.signal()
 	}
 	return next, settled

@@ -111,7 +111,10 @@ func (c *claim) keys() []int64 {
 // claim may overwrite that time. The next owner would then mistake a replayed row that was blocked
 // for an event in doubt, and an event in doubt that was delayed for a replay.
 func (c *connection) restateRecords(ctx context.Context, claim *claim) error {
-	if c.journal == nil || !claim.isRetry && !slices.ContainsFunc(claim.scans, func(s *scan) bool { return c.journal.HasUncounted(s.shard) }) {
+	if c.journal == nil {
+		return nil
+	}
+	if !claim.isRetry && !slices.ContainsFunc(claim.scans, func(s *scan) bool { return c.journal.HasUncounted(s.shard) }) {
 		return nil
 	}
 	var shards []journal.Shard

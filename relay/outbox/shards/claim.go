@@ -232,7 +232,14 @@ func (c *claim) isIsolated() bool { return c.request.SuspectedPoison && len(c.ro
 
 // batch hands the events to the pipeline.
 func (c *claim) batch() event.Batch {
-	b := event.Batch{Started: time.Now(), AgedAt: c.tableReadAt, Events: c.events, Claim: c, Isolated: c.isIsolated(), PoisonFailed: c.poisonFailed}
+	b := event.Batch{
+		Started:      time.Now(),
+		AgedAt:       c.tableReadAt,
+		Events:       c.events,
+		Claim:        c,
+		Isolated:     c.isIsolated(),
+		PoisonFailed: c.poisonFailed,
+	}
 	b.Lease = c.session.owner.LeaseLeft(b.Started)
 	if c.entry != nil {
 		b.Journal = c.entry
@@ -289,7 +296,9 @@ func (c *claim) endScans(scans []*scan, unacked bool) {
 		} else {
 			c.session.cursor.Advance(c.view, c.progress(scan))
 		}
-		if c.isRetry && c.blocked > 0 || scan.hasBlocked && scan.resumeAt != cursor.End {
+		hasBlockedRetries := c.isRetry && c.blocked > 0
+		hasRowsAfterBlocked := scan.hasBlocked && scan.resumeAt != cursor.End
+		if hasBlockedRetries || hasRowsAfterBlocked {
 			c.session.planner.mayBlockMore(scan.shard, c.isRetry)
 		}
 		if unacked && left[scan.shard] > 0 {
@@ -426,7 +435,8 @@ func (c *connection) abandon(ctx context.Context, claim *claim, err error) error
 	// When claim.sql fails on the content of a row, it cannot tell which row that was. The shards are
 	// therefore put on probation: their next rows are listed without content, and read.sql can then
 	// single out the row.
-	mayBeContent := !claim.needsCrashEntry && !claim.isListed && (timedOut || mayBeRow)
+	wasListingContent := !claim.needsCrashEntry && !claim.isListed
+	mayBeContent := wasListingContent && (timedOut || mayBeRow)
 	for _, scan := range claim.scans {
 		if timedOut && !claim.isListed {
 			// The server may have sent some rows before it met too many dead ones.
@@ -449,7 +459,8 @@ func (c *connection) abandon(ctx context.Context, claim *claim, err error) error
 	claim.free(claim.scans)
 	// isListing shows that the guard and the ownership check have passed, so the error is about a row.
 	// A response that is too large hides their results as well, and leaves isListing unset.
-	if mayBeContent && mayBeRow && (claim.isListing || errors.Is(err, postgres.ErrResponseTooLarge)) {
+	hasReachedRows := claim.isListing || errors.Is(err, postgres.ErrResponseTooLarge)
+	if mayBeContent && mayBeRow && hasReachedRows {
 		return errRescan
 	}
 	return err

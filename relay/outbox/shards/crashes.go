@@ -129,7 +129,12 @@ func (c *connection) writeCrashes(ctx context.Context, claim *claim, scans []*sc
 	}
 	tx := c.begin()
 	tx.queue("crashes_write", pgx.NamedArgs{
-		"shards": ids, "crashes": counts, "isolated_rows": isolated, "retries": claim.isRetry, "sending": sending, "listed_at": claim.table.Now,
+		"shards":        ids,
+		"crashes":       counts,
+		"isolated_rows": isolated,
+		"retries":       claim.isRetry,
+		"sending":       sending,
+		"listed_at":     claim.table.Now,
 	})
 	if err := tx.commit(ctx); err != nil {
 		return err
@@ -178,7 +183,11 @@ func (c *connection) failPoison(ctx context.Context, claim *claim) error {
 	}
 	args, tx := c.rowArgs([]*row{&claim.rows[0]}), c.begin()
 	maps.Copy(args, pgx.NamedArgs{
-		"shard": claim.scans[0].shard, "retries": claim.isRetry, "crashes": crashes.Crashes(), "crashed_at": crashes.CrashedAt(), "attempts": attempts,
+		"shard":      claim.scans[0].shard,
+		"retries":    claim.isRetry,
+		"crashes":    crashes.Crashes(),
+		"crashed_at": crashes.CrashedAt(),
+		"attempts":   attempts,
 	})
 	var failed int
 	tx.queueExec("fail_poison", args, &failed)
@@ -284,10 +293,18 @@ func (s *Store) takeBack(ctx context.Context, e *crashEntries) error {
 	return s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
 		tx := &transaction{connection: &connection{e.session, s, conn, stmts}, batch: *postgres.AsynchronousBatch()}
 		tx.queue("crashes_take_back", pgx.NamedArgs{
-			"shards": e.shards, "crashes": e.crashes, "retries": e.isRetry, "entered_at": e.enteredAt, "has_lost_shards": e.session.owner.Ended(),
+			"shards":          e.shards,
+			"crashes":         e.crashes,
+			"retries":         e.isRetry,
+			"entered_at":      e.enteredAt,
+			"has_lost_shards": e.session.owner.Ended(),
 		})
 		if row := e.isolated; row != nil {
-			tx.queue("unfail_poison", pgx.NamedArgs{"ids": stmts.IDs([]string{row.ID}), "partitions": []string{row.Partition}, "entered_at": e.enteredAt})
+			tx.queue("unfail_poison", pgx.NamedArgs{
+				"ids":        stmts.IDs([]string{row.ID}),
+				"partitions": []string{row.Partition},
+				"entered_at": e.enteredAt,
+			})
 		}
 		return tx.commit(ctx)
 	})

@@ -110,8 +110,17 @@ func (tx *transaction) commitJournalWrite(ctx context.Context, w journal.Write) 
 
 func (tx *transaction) queueJournalWrite(w journal.Write) {
 	tx.queue("journal_write", pgx.NamedArgs{
-		"shards": w.Shards, "generations": w.Generations, "published": w.Published, "given_up": w.GivenUp, "home": w.Home, "entry": w.Entry,
-		"entry_shards": w.EntryShards, "entered_at": w.EnteredAt, "failed_repeats": w.FailedRepeats, "in_doubt": w.InDoubt, "durable": w.IsDurable,
+		"shards":         w.Shards,
+		"generations":    w.Generations,
+		"published":      w.Published,
+		"given_up":       w.GivenUp,
+		"home":           w.Home,
+		"entry":          w.Entry,
+		"entry_shards":   w.EntryShards,
+		"entered_at":     w.EnteredAt,
+		"failed_repeats": w.FailedRepeats,
+		"in_doubt":       w.InDoubt,
+		"durable":        w.IsDurable,
 	}).QueryRow(func(row pgx.Row) error {
 		err := row.Scan(nil, nil)
 		if postgres.GuardReason(err) != "" {

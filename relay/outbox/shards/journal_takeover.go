@@ -114,7 +114,10 @@ type storedRow struct {
 // has marked as FAILED does not count, because it may have been marked while its event was being
 // sent.
 func (r *storedRow) hasLaterOutcome() bool {
-	return !r.wasMarked && (r.isFailed || r.isChanged && r.isReplayed)
+	if r.wasMarked {
+		return false
+	}
+	return r.isFailed || (r.isChanged && r.isReplayed)
 }
 
 // findRows looks up rows that the journal names, and returns those that are still unpublished in
@@ -131,7 +134,8 @@ func (c *connection) findRows(ctx context.Context, rows []journal.Row, writtenAt
 		"is_failed": &r.isFailed, "is_replayed": &r.isReplayed, "is_waiting": &r.isWaiting, "was_marked": &r.wasMarked,
 	}
 	tx := c.begin()
-	tx.queue("journal_rows", pgx.NamedArgs{"ids": c.stmts.IDs(ids), "partitions": partitions, "written_at": writtenAt}).Query(func(result pgx.Rows) error {
+	args := pgx.NamedArgs{"ids": c.stmts.IDs(ids), "partitions": partitions, "written_at": writtenAt}
+	tx.queue("journal_rows", args).Query(func(result pgx.Rows) error {
 		return columns.ForEach(result, func() error {
 			if ordinal < 1 || ordinal > len(rows) {
 				return sqlstore.ErrUnexpectedResult
@@ -174,7 +178,7 @@ func (c *connection) rememberPublished(ctx context.Context, records []journal.Re
 	for _, r := range c.planner.pendingRows() {
 		isKnown[r.key] = true
 	}
-	found = slices.DeleteFunc(found, func(r storedRow) bool { return isKnown[r.key] || r.isChanged && r.hasLaterOutcome() })
+	found = slices.DeleteFunc(found, func(r storedRow) bool { return isKnown[r.key] || (r.isChanged && r.hasLaterOutcome()) })
 	isTouched := map[int64]bool{}
 	for _, r := range byNumber(found) {
 		if r.isChanged || isTouched[r.keyHash] {
@@ -206,7 +210,8 @@ func (c *connection) claimRepeat(ctx context.Context, claim *claim, table []jour
 	if err != nil {
 		return event.Batch{}, err
 	}
-	claim.entry, err = c.journal.Adopt(ctx, table, home, journal.Claim{Now: claim.table.Now, Commit: c.store.journalCommit(c.session)}, c.tryJournalWrite)
+	journalClaim := journal.Claim{Now: claim.table.Now, Commit: c.store.journalCommit(c.session)}
+	claim.entry, err = c.journal.Adopt(ctx, table, home, journalClaim, c.tryJournalWrite)
 	if err != nil {
 		return event.Batch{}, err
 	}
@@ -242,7 +247,10 @@ func (c *connection) claimRepeat(ctx context.Context, claim *claim, table []jour
 func (c *connection) readRepeat(ctx context.Context, claim *claim, found []storedRow) error {
 	isBlocked := map[int64]bool{}
 	for _, r := range found {
-		if isBlocked[r.keyHash] || !r.hasSameKey || r.isChanged && (r.isFailed || r.isWaiting || c.store.config.hasReusableEventIDs(c.stmts.Layout)) {
+		isNoLongerDue := r.isChanged && (r.isFailed || r.isWaiting)
+		mayBeAnotherEvent := r.isChanged && c.store.config.hasReusableEventIDs(c.stmts.Layout)
+		mayRepeat := r.hasSameKey && !isNoLongerDue && !mayBeAnotherEvent
+		if isBlocked[r.keyHash] || !mayRepeat {
 			isBlocked[r.keyHash] = c.store.config.Order.ByKey
 			continue
 		}

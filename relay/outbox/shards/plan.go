@@ -75,7 +75,7 @@ func (l *lane) isSuspected() bool { return l.crashes.State == poison.Suspected }
 func (s *schedule) mayClaimRetries() bool { return s.retriesDue && !s.retriesInUse }
 
 func (s *schedule) hasSuspectedPoison() bool {
-	return s.queued.isSuspected() || s.retriesDue && s.retries.isSuspected()
+	return s.queued.isSuspected() || (s.retriesDue && s.retries.isSuspected())
 }
 
 func (s *schedule) knowsCrashes() bool { return s.queued.crashes.State != poison.Unknown }
@@ -196,7 +196,10 @@ func (p *planner) nextToBlock() (chosen []int64, isRetry bool) {
 		for _, retries := range []bool{false, true} {
 			s := &p.shards[id]
 			l := s.lane(retries)
-			mayClaim := !l.blockedAt.IsZero() && !l.isSuspected() && p.isReady(id) && (!retries || s.mayClaimRetries())
+			if l.blockedAt.IsZero() || l.isSuspected() {
+				continue
+			}
+			mayClaim := p.isReady(id) && (!retries || s.mayClaimRetries())
 			if mayClaim && (chosen == nil || l.blockedAt.Before(oldest)) {
 				chosen, isRetry, oldest = []int64{id}, retries, l.blockedAt
 			}
@@ -253,7 +256,11 @@ func (p *planner) mayPlanAfter() bool {
 func (p *planner) needsOwnClaim() bool {
 	for i, shard := range p.owner.Shards() {
 		id, s := int64(i), &p.shards[i]
-		if shard.Owned && (!p.isReady(id) || p.journal.HasUncounted(id) || s.retriesDue || s.hasSuspectedPoison()) {
+		if !shard.Owned {
+			continue
+		}
+		hasRecordsToProcess := !p.isReady(id) || p.journal.HasUncounted(id)
+		if hasRecordsToProcess || s.retriesDue || s.hasSuspectedPoison() {
 			return true
 		}
 	}
@@ -268,8 +275,9 @@ func (p *planner) planFrom(view *cursor.View, request event.ClaimRequest, previo
 	}
 	free := p.freeShards(previous)
 	chosen, retries := p.chooseQueued(view, free, request), p.chooseRetries(free, request.SuspectedPoison)
-	next.isRetry = len(retries) > 0 && previous == nil && (!p.tookRetries || len(chosen) == 0)
-	next.leavesShardsUnscanned = next.isRetry || len(chosen) > 0 && view.HasMore(chosen[len(chosen)-1])
+	isTurnOfRetries := !p.tookRetries || len(chosen) == 0
+	next.isRetry = len(retries) > 0 && previous == nil && isTurnOfRetries
+	next.leavesShardsUnscanned = next.isRetry || (len(chosen) > 0 && view.HasMore(chosen[len(chosen)-1]))
 	p.tookRetries = next.isRetry
 	if next.isRetry {
 		chosen = retries
@@ -292,7 +300,7 @@ func (p *planner) planFrom(view *cursor.View, request event.ClaimRequest, previo
 func (p *planner) freeShards(previous *plan) (free []int64) {
 	for i, shard := range p.owner.Shards() {
 		id := int64(i)
-		isFree := shard.Reservations == 0 || previous != nil && previous.scanOf(id) != nil
+		isFree := shard.Reservations == 0 || (previous != nil && previous.scanOf(id) != nil)
 		p.shards[id].skipped = !isFree
 		if isFree && shard.Usable && p.isReady(id) {
 			free = append(free, id)
@@ -326,7 +334,10 @@ func (p *planner) chooseQueued(view *cursor.View, free []int64, request event.Cl
 func (p *planner) chooseRetries(free []int64, suspected bool) (chosen []int64) {
 	for _, id := range free {
 		s := &p.shards[id]
-		if s.mayClaimRetries() && s.retries.isSuspected() == suspected && (chosen == nil || s.retries.claimedAt.Before(p.shards[chosen[0]].retries.claimedAt)) {
+		if !s.mayClaimRetries() || s.retries.isSuspected() != suspected {
+			continue
+		}
+		if chosen == nil || s.retries.claimedAt.Before(p.shards[chosen[0]].retries.claimedAt) {
 			chosen = []int64{id}
 		}
 	}
@@ -344,7 +355,9 @@ func (p *planner) free(of *plan, scans []*scan) (again bool) {
 		s.lane(of.isRetry).crashes = scan.crashes
 		s.retriesInUse = s.retriesInUse && !of.isRetry
 		isFree := p.owner.Free(scan.shard)
-		again = again || isFree && p.isReady(scan.shard) && (view.HasMore(scan.shard) || s.retriesDue || s.skipped)
+		if !again && isFree && p.isReady(scan.shard) {
+			again = view.HasMore(scan.shard) || s.retriesDue || s.skipped
+		}
 	}
 	of.scans = slices.DeleteFunc(slices.Clone(of.scans), func(s *scan) bool { return slices.Contains(scans, s) })
 	return again
@@ -359,7 +372,9 @@ func (p *planner) waiting() (events, suspectedPoison bool) {
 	for id, shard := range p.owner.Shards() {
 		if s := &p.shards[id]; shard.Usable && p.isReady(int64(id)) {
 			suspectedPoison = suspectedPoison || s.hasSuspectedPoison()
-			events = events || shard.Reservations == 0 && !s.hasSuspectedPoison() && (view.HasMore(int64(id)) || s.mayClaimRetries())
+			if !events && shard.Reservations == 0 && !s.hasSuspectedPoison() {
+				events = view.HasMore(int64(id)) || s.mayClaimRetries()
+			}
 		}
 	}
 	return events, suspectedPoison
@@ -384,8 +399,11 @@ func (p *planner) shardsWithRowsLeft() (count int) {
 	defer p.mu.Unlock()
 	for id, shard := range p.owner.Shards() {
 		s := &p.shards[id]
+		if s.hasSuspectedPoison() {
+			continue
+		}
 		hasRows := s.hasRowsLeft || s.retriesDue
-		if hasRows && shard.Usable && p.isReady(int64(id)) && !s.hasSuspectedPoison() {
+		if hasRows && shard.Usable && p.isReady(int64(id)) {
 			count++
 		}
 	}

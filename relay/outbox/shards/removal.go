@@ -49,7 +49,9 @@ func (c *connection) settleByPrimaryKey(ctx context.Context, some []*row) (sent 
 }
 
 func (c *connection) noteRefusal(tried []*row, err error) {
-	if _, isServerError := errors.AsType[*pgconn.PgError](err); err != nil && (!isServerError || postgres.Classify(err).Code == problem.Unreachable) {
+	_, isServerError := errors.AsType[*pgconn.PgError](err)
+	isRefusal := isServerError && postgres.Classify(err).Code != problem.Unreachable
+	if err != nil && !isRefusal {
 		return
 	}
 	for _, r := range tried {
@@ -166,7 +168,8 @@ func (p *planner) checkPendingRemoval() error {
 	case count > 0 && p.pending.refusal != nil:
 		return fmt.Errorf(problem+"%w", count, p.pending.refusal)
 	case count >= maxPendingRemoval:
-		return fmt.Errorf(problem+"end the transaction that locks them, or change the trigger, rule or row security policy that keeps them", count)
+		return fmt.Errorf(problem+"end the transaction that locks them, "+
+			"or change the trigger, rule or row security policy that keeps them", count)
 	}
 	return nil
 }

@@ -16,7 +16,9 @@ import (
 )
 
 // recordRefused schedules retries, or marks events as FAILED.
-func (c *connection) recordRefused(ctx context.Context, claim *claim, action event.Action, settlements []event.Settlement) (changed int, err error) {
+func (c *connection) recordRefused(
+	ctx context.Context, claim *claim, action event.Action, settlements []event.Settlement,
+) (changed int, err error) {
 	if err := c.closeEntry(ctx, claim); err != nil {
 		return 0, err
 	}
@@ -34,7 +36,13 @@ func (c *connection) recordRefused(ctx context.Context, claim *claim, action eve
 		}
 	}
 	args := c.rowArgs(some)
-	maps.Copy(args, pgx.NamedArgs{"attempts": attempts, "uncounted": uncounted, "delays": delays, "reasons": reasons, "failed": action == event.Fail})
+	maps.Copy(args, pgx.NamedArgs{
+		"attempts":  attempts,
+		"uncounted": uncounted,
+		"delays":    delays,
+		"reasons":   reasons,
+		"failed":    action == event.Fail,
+	})
 	tx := c.begin()
 	tx.queueExec("settle_refused", args, &changed)
 	if err := tx.commit(ctx); err != nil {

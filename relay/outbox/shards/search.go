@@ -256,7 +256,12 @@ func (s *Store) searchHead(ctx context.Context, session *session, shard int64) e
 		args := pgx.NamedArgs{"shard": shard, "first": view.Position(shard), "pending_removal": skip}
 		found, err := commitWith(ctx, c.begin(), pgx.RowTo[int64], "search_head", args)
 		if err == nil {
-			c.noteSearch(view, cursor.Search{Shard: shard, First: view.Position(shard), Last: cursor.End, Found: slices.Min(append(found, cursor.End))})
+			c.noteSearch(view, cursor.Search{
+				Shard: shard,
+				First: view.Position(shard),
+				Last:  cursor.End,
+				Found: slices.Min(append(found, cursor.End)),
+			})
 		}
 		return err
 	})

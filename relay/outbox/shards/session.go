@@ -228,7 +228,9 @@ func queueOne[T any](tx *transaction, found *T, name string, args pgx.NamedArgs)
 }
 
 // commitWith appends a query to tx, commits, and returns the query's rows.
-func commitWith[T any](ctx context.Context, tx *transaction, scan pgx.RowToFunc[T], name string, args pgx.NamedArgs) (found []T, err error) {
+func commitWith[T any](
+	ctx context.Context, tx *transaction, scan pgx.RowToFunc[T], name string, args pgx.NamedArgs,
+) (found []T, err error) {
 	queueAll(tx, &found, scan, name, args)
 	if err := tx.commit(ctx); err != nil {
 		return nil, err

@@ -31,12 +31,18 @@ func (c Config) hasReusableEventIDs(l sqlstore.Layout) bool {
 
 func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 	m := c.Mapping
-	return sqlstore.Config(c).Values(l).With(c.shardValues(l, func(column string) string { return "o." + sqlstore.Quoted(column) })).With(sqlstore.Values{
-		"LastShard": Count - 1, "KeyColumns": postgres.Literal(m.ID + "," + m.PartitionKey), "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
+	qualified := func(column string) string { return "o." + sqlstore.Quoted(column) }
+	return sqlstore.Config(c).Values(l).With(c.shardValues(l, qualified)).With(sqlstore.Values{
+		"LastShard":           Count - 1,
+		"KeyColumns":          postgres.Literal(m.ID + "," + m.PartitionKey),
+		"Halt":                c.Order.Halt,
+		"KeepsRows":           c.keepsRows(),
 		"JournalTableName":    postgres.Literal(l.OwnSchemas.Table(c.Table, sqlstore.JournalTableName).SQL()),
 		"AuditSchemas":        postgres.Literal(c.Table.Schema) + ", " + postgres.Literal(c.Table.SharedSchema()),
-		"SequenceHasPosition": l.Sequence.HasPosition(), "EventIDIsReusable": c.hasReusableEventIDs(l),
-		"OrderIsUnique": m.Order() == m.ID && m.PartitionKey == "", "WithoutListing": false,
+		"SequenceHasPosition": l.Sequence.HasPosition(),
+		"EventIDIsReusable":   c.hasReusableEventIDs(l),
+		"OrderIsUnique":       m.Order() == m.ID && m.PartitionKey == "",
+		"WithoutListing":      false,
 	})
 }
 
@@ -46,7 +52,8 @@ func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 func (c Config) shardValues(l sqlstore.Layout, column func(name string) string) sqlstore.Values {
 	hash := "(" + column(c.Mapping.Order()) + "::int8)"
 	if c.Mapping.Key != "" {
-		hash = fmt.Sprintf("COALESCE(hashtextextended(%s, 0), %s)", l.Columns.KeyText(c.Mapping.Key, column(c.Mapping.Key)), column(c.Mapping.Order()))
+		key := l.Columns.KeyText(c.Mapping.Key, column(c.Mapping.Key))
+		hash = fmt.Sprintf("COALESCE(hashtextextended(%s, 0), %s)", key, column(c.Mapping.Order()))
 	}
 	return sqlstore.Values{"KeyHash": hash, "Shard": fmt.Sprintf("(%s & %d)", hash, Count-1)}
 }
@@ -82,9 +89,19 @@ func (c Config) SequenceQueries(l sqlstore.Layout) (sequencePosition, behind str
 func (c Config) PlanChecks(l sqlstore.Layout) []sqlstore.PlanCheck {
 	one := []int64{0}
 	args := pgx.NamedArgs{
-		"shards": one, "firsts": one, "lasts": one, "keys": one, "pending_removal": []int64{}, "limit": 500, "max_bytes": sqlstore.ChunkBytes,
-		"key_firsts": one, "unlisted_from": 0, "due_from": dueFrom(beginning), "skipped_keys": one, "skipped_numbers": one,
-		"audit_records": beginning.AuditRecords(),
+		"shards":          one,
+		"firsts":          one,
+		"lasts":           one,
+		"keys":            one,
+		"pending_removal": []int64{},
+		"limit":           500,
+		"max_bytes":       sqlstore.ChunkBytes,
+		"key_firsts":      one,
+		"unlisted_from":   0,
+		"due_from":        dueFrom(beginning),
+		"skipped_keys":    one,
+		"skipped_numbers": one,
+		"audit_records":   beginning.AuditRecords(),
 	}
 	check := func(name string, indexes ...string) sqlstore.PlanCheck {
 		for i, suffix := range indexes {
@@ -102,7 +119,8 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 	use, purges, hasPosition := sqlstore.Use, c.Retention != nil && c.keepsRows(), l.Sequence.HasPosition()
 	maySkip := sqlstore.Config(c).MaySkipPartitions(l.Columns)
 	return c.dialect().List(sqlstore.Config(c), l, batchSize, append([]sqlstore.Usage{
-		use("shards_session", true), use("shards_heartbeat", true), use("shards_owners", true), use("shards_lock", true), use("shards_unlock", true),
+		use("shards_session", true), use("shards_heartbeat", true), use("shards_owners", true),
+		use("shards_lock", true), use("shards_unlock", true),
 		use("guard", true), use("version", true), use("partitions", maySkip), use("partitions_empty", maySkip),
 		use("claim", true, "shards"), use("claim_ids", true, "shards"), use("claim_retries", true, "due", "shards", "delayed", "halted"),
 		use("claim_state", true, "delayed", "failed"), use("read", true, key), use("read_key", true, key), use("writers", true),
@@ -126,7 +144,8 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("backlog_estimate", true), use("backlog_recount", true, "shards", "due", "delayed"),
 		use("audit_heads", true, "shards", "due"), use("audit_access", true),
 		use("peek", hasPosition),
-		use("sequence_source", c.Order.ByKey), use("sequence_position", hasPosition), use("sequence_behind", hasPosition, "shards", "delayed", "halted"),
+		use("sequence_source", c.Order.ByKey), use("sequence_position", hasPosition),
+		use("sequence_behind", hasPosition, "shards", "delayed", "halted"),
 		use("retention_start", purges, "sent"), use("retention", purges, "sent", key), use("foreign_keys", purges),
 	}, sqlstore.ReplayUsages(true)...), c.Indexes(l))
 }

@@ -204,7 +204,7 @@ func (s *Store) followTableByNeed(ctx context.Context) error { return s.followTa
 
 func (s *Store) followTable(ctx context.Context, atAnyCost bool) (err error) {
 	session := s.liveSession()
-	if session == nil || !s.HasShards() && len(session.planner.pendingRows()) == 0 {
+	if session == nil || (!s.HasShards() && len(session.planner.pendingRows()) == 0) {
 		return nil
 	}
 	s.signalJournal(session)

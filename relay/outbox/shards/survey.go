@@ -97,7 +97,9 @@ func (s *Store) survey(ctx context.Context, session *session) error {
 // toleratedLag is how many numbers a position may be behind before the survey moves it.
 const toleratedLag = 500
 
-func (s *Store) readSurveyState(ctx context.Context, session *session, view *cursor.View) (state surveyState, writers []cursor.Writer, err error) {
+func (s *Store) readSurveyState(
+	ctx context.Context, session *session, view *cursor.View,
+) (state surveyState, writers []cursor.Writer, err error) {
 	err = s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
 		tx := c.begin()
 		queueOne(tx, &state, "survey_state", pgx.NamedArgs{"long_writers": view.LongWriters()})

@@ -53,8 +53,11 @@ func (s *Store) followDelayedRows(ctx context.Context, session *session, state s
 func (c *connection) listDelayedKeys(ctx context.Context, state surveyState) error {
 	last, before := &c.survey.complete, c.cursor.View()
 	from, listed := unlistedFrom(before, owner.All()), before.ListedKeys()
-	hasChanged := listed == nil || state.Updates != last.state.Updates || from < last.unlistedFrom || time.Since(last.at) > completeListingEvery
-	isComplete := hasChanged && c.survey.nextComplete.hasExpired() || listed == nil && !c.retries.hasTooManyKeys.Load()
+	hasChanged := state.Updates != last.state.Updates || from < last.unlistedFrom
+	isOutdated := listed == nil || hasChanged || time.Since(last.at) > completeListingEvery
+	isRefreshDue := isOutdated && c.survey.nextComplete.hasExpired()
+	needsFirstListing := listed == nil && !c.retries.hasTooManyKeys.Load()
+	isComplete := isRefreshDue || needsFirstListing
 	if !isComplete && len(listed) == 0 {
 		return nil
 	}

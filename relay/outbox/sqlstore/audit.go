@@ -51,7 +51,8 @@ func (p *Prober) Look(ctx context.Context, queueHeads HeadsQuery) (snapshot even
 		return p.Table.CommitIfSameTable(ctx, conn, tx, stmts)
 	})
 	timedOut := read && isStatementTimeout(err)
-	if read && rescan && (err == nil || timedOut) {
+	triedRescan := read && rescan
+	if triedRescan && (err == nil || timedOut) {
 		p.rescanAt = began.Add(rescanPace.After(time.Since(began)))
 	}
 	switch {

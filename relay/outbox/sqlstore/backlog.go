@@ -24,7 +24,8 @@ func (s *Table) SampleBacklog(
 		b, err = pgx.CollectExactlyOneRow(result, scan)
 		return err
 	})
-	tx.Queue(stmts.Get("backlog_capacity").SQL).Query(ScanTargets{"table_bytes": &b.TableBytes, "spare_connections": &b.SpareConnections}.ScanOne)
+	tx.Queue(stmts.Get("backlog_capacity").SQL).
+		Query(ScanTargets{"table_bytes": &b.TableBytes, "spare_connections": &b.SpareConnections}.ScanOne)
 	err = s.CommitIfSameTable(ctx, conn, tx, stmts)
 	return b, err
 }
@@ -61,7 +62,11 @@ const (
 type pageSample struct{ Found, Pages, Estimate int64 }
 
 func (s pageSample) needsRecount() bool {
-	return s.Found < BacklogCap && (s.Estimate <= cheapRecount || s.Pages < enoughPages && s.Estimate <= 2*recountLimit)
+	if s.Found >= BacklogCap {
+		return false
+	}
+	isInaccurate := s.Pages < enoughPages
+	return s.Estimate <= cheapRecount || (isInaccurate && s.Estimate <= 2*recountLimit)
 }
 
 // estimateRows estimates the backlog from a sample of the table's pages. If the backlog seems small
@@ -124,7 +129,10 @@ type WaitingRow struct {
 // could not remove them.
 func (s *Table) RowsLeft(ctx context.Context, start DrainStart, published []int64) (rows []WaitingRow, err error) {
 	args := pgx.NamedArgs{
-		"start": start.Time, "next_transaction": start.NextTransaction, "highest": start.Highest, "pending_removal": append([]int64{}, published...),
+		"start":            start.Time,
+		"next_transaction": start.NextTransaction,
+		"highest":          start.Highest,
+		"pending_removal":  append([]int64{}, published...),
 	}
 	err = s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *Statements) (err error) {
 		rows, err = QueryAll(ctx, s, conn, pgx.RowToStructByName[WaitingRow], stmts.Get("drain_left"), args)

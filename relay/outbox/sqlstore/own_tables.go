@@ -30,7 +30,11 @@ const (
 var ownTableKinds = []struct{ name, writtenAt, otherColumns string }{
 	{CrashTableName, "recorded_at", "outbox"},
 	{AuditTableName, "replayed_at", "outbox"},
-	{JournalTableName, "written_at", "outbox shard generation entry entry_shards entered_at failed_repeats given_up published restored_up_to"},
+	{
+		JournalTableName,
+		"written_at",
+		"outbox shard generation entry entry_shards entered_at failed_repeats given_up published restored_up_to",
+	},
 }
 
 // OwnSchemas are the schemas of the relays' own tables, by table name. It lacks the tables that do
@@ -96,7 +100,9 @@ func ReadOwnTables(ctx context.Context, q postgres.Querier, outboxTable outbox.T
 					return OwnTables{}, fmt.Errorf("look for the outbox's records in %s: %w", tables[i].SQL(), err)
 				}
 			}
-			if newer := tables[1].usedAt.Compare(tables[0].usedAt); newer > 0 || newer == 0 && tables[1].Schema == own.OwnSchemas[CrashTableName] {
+			newer := tables[1].usedAt.Compare(tables[0].usedAt)
+			isBesideCrashTable := tables[1].Schema == own.OwnSchemas[CrashTableName]
+			if newer > 0 || (newer == 0 && isBesideCrashTable) {
 				slices.Reverse(tables)
 			}
 			if kind.name == JournalTableName && !tables[1].usedAt.IsZero() {
@@ -104,7 +110,9 @@ func ReadOwnTables(ctx context.Context, q postgres.Querier, outboxTable outbox.T
 			}
 		}
 		own.OwnSchemas[kind.name] = tables[0].Schema
-		own.AuditHasName = own.AuditHasName || kind.name == AuditTableName && tables[0].HasOutboxName
+		if kind.name == AuditTableName && tables[0].HasOutboxName {
+			own.AuditHasName = true
+		}
 	}
 	return own, nil
 }
@@ -120,7 +128,11 @@ func (t *ownTable) readUse(ctx context.Context, q postgres.Querier, outboxTable 
 
 func (t *ownTable) useValues(writtenAt string) Values {
 	return Values{
-		"OwnTable": t.SQL(), "WrittenAt": writtenAt, "HasOutboxName": t.HasOutboxName, "IsJournal": t.Name == JournalTableName, "LastShard": settings.Shards - 1,
+		"OwnTable":      t.SQL(),
+		"WrittenAt":     writtenAt,
+		"HasOutboxName": t.HasOutboxName,
+		"IsJournal":     t.Name == JournalTableName,
+		"LastShard":     settings.Shards - 1,
 	}
 }
 
@@ -128,10 +140,13 @@ func (t *ownTable) useValues(writtenAt string) Values {
 // for. If not, its error makes WithConnection read the layout again.
 func (s *Table) ConfirmOwnTables(ctx context.Context, conn *pgx.Conn, stmts *Statements) error {
 	own, err := ReadOwnTables(ctx, s.db.Reader(conn), s.config.Table)
-	if known := stmts.Layout; err == nil && (own.SecondJournal != known.SecondJournal || !maps.Equal(own.OwnSchemas, known.OwnSchemas)) {
+	if err != nil {
+		return err
+	}
+	if known := stmts.Layout; own.SecondJournal != known.SecondJournal || !maps.Equal(own.OwnSchemas, known.OwnSchemas) {
 		return errTableChanged
 	}
-	return err
+	return nil
 }
 
 // AuditTable is the audit table beside an outbox.

@@ -135,7 +135,9 @@ func (p Partitions) Condition(key string) string {
 
 func (p Partitions) values(m outbox.Mapping) Values {
 	return Values{
-		"InReadPartitions": p.Condition("o." + Quoted(m.PartitionKey)), "SkippedPartitions": oidArray(p.Skipped), "ReadPartitions": oidArray(p.read),
+		"InReadPartitions":  p.Condition("o." + Quoted(m.PartitionKey)),
+		"SkippedPartitions": oidArray(p.Skipped),
+		"ReadPartitions":    oidArray(p.read),
 	}
 }
 

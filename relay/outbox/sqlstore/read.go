@@ -166,7 +166,8 @@ func (r *Reader) readChunk(ctx context.Context, chunk []int) error {
 	visit := func() error {
 		place, isAsked := places[content.RowKey()]
 		e, fits := content.Event(&r.Table.config.Mapping, r.Table.ColumnTypes(), r.Now)
-		if !isAsked || !fits || bytes.Valid && bytes.Int64 <= share {
+		isWronglyWithheld := bytes.Valid && bytes.Int64 <= share
+		if !isAsked || !fits || isWronglyWithheld {
 			return ErrUnexpectedResult
 		}
 		found[place] = ClaimedRow{Key: content.RowKey(), Bytes: max(bytes.Int64, content.bytes()), Event: e, IsRead: !bytes.Valid}

@@ -55,7 +55,8 @@ type RowKey struct {
 }
 
 // ErrNoFailed says that the table has no FAILED status, without which it has no audit table either.
-var ErrNoFailed = errors.New("the table has no FAILED status, which a replay, republish, discard or mark needs: map statuses.failed to a status of its own")
+var ErrNoFailed = errors.New("the table has no FAILED status, which a replay, republish, discard or mark needs: " +
+	"map statuses.failed to a status of its own")
 
 // Begin checks that the replay can run, and returns how many rows it has done already. If a
 // precondition is not met, the error is ErrNoFailed, or a *problem.Problem with AuditTableMissing,
@@ -74,7 +75,10 @@ func (s *Table) Begin(ctx context.Context, r Replay) (done int64, err error) {
 func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements, r Replay) error {
 	type answer struct{ TooEarly, Exists, Usable, KeepsRows, MayDelete bool }
 	audit := stmts.Layout.OwnSchemas.Table(s.config.Table, AuditTableName)
-	found, err := QueryAll(ctx, s, conn, pgx.RowToStructByName[answer], stmts.render("replay_begin"), pgx.NamedArgs{"schema": audit.Schema, "before": r.Before})
+	found, err := QueryAll(ctx, s, conn, pgx.RowToStructByName[answer], stmts.render("replay_begin"), pgx.NamedArgs{
+		"schema": audit.Schema,
+		"before": r.Before,
+	})
 	if err != nil {
 		return err
 	}
@@ -85,7 +89,8 @@ func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replaySt
 			"there is no table %s, which records what was replayed: `relayfleet schema apply` creates it", audit.SQL())}
 	case !found[0].Usable:
 		return &problem.Problem{Code: problem.AuditTableMissing, Err: fmt.Errorf(
-			"the role lacks SELECT or INSERT on table %s, which records what was replayed: `relayfleet schema apply --role` grants it", audit.SQL())}
+			"the role lacks SELECT or INSERT on table %s, which records what was replayed: `relayfleet schema apply --role` grants it",
+			audit.SQL())}
 	case r.Discard && !found[0].KeepsRows:
 		return &problem.Problem{Code: problem.DiscardRefused, Err: fmt.Errorf(
 			"table %s lacks the column discarded_row, which keeps a discarded event: `relayfleet schema apply` adds it", audit.SQL())}
@@ -93,7 +98,10 @@ func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replaySt
 		return &problem.Problem{Code: problem.DiscardRefused, Details: []string{problem.DetailDelete}, Err: fmt.Errorf(
 			"a discard deletes the row, and the role lacks that right: grant it DELETE on table %s", s.config.Table.SQL())}
 	case found[0].TooEarly:
-		return &problem.Problem{Code: problem.TooEarly, Err: errors.New("the end of the selection is in the future by the database's clock")}
+		return &problem.Problem{
+			Code: problem.TooEarly,
+			Err:  errors.New("the end of the selection is in the future by the database's clock"),
+		}
 	}
 	return nil
 }
@@ -144,8 +152,10 @@ type Outcome struct{ Failed, Pending int64 }
 
 // Outcome counts the rows of a replay that are FAILED again, and those that are not published yet.
 func (s *Table) Outcome(ctx context.Context, r Replay) (outcome Outcome, err error) {
-	err = s.withReplay(postgres.OnlyReads(ctx), r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
-		outcome, err = QueryOne(ctx, s, conn, pgx.RowToStructByName[Outcome], stmts.render("replay_outcome"), pgx.NamedArgs{"replay": r.Request})
+	ctx = postgres.OnlyReads(ctx)
+	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
+		args := pgx.NamedArgs{"replay": r.Request}
+		outcome, err = QueryOne(ctx, s, conn, pgx.RowToStructByName[Outcome], stmts.render("replay_outcome"), args)
 		return err
 	})
 	return outcome, s.HandleError("count the events that have failed again", err)
@@ -158,7 +168,9 @@ type replayStatements struct {
 
 func (s replayStatements) render(name string) Query { return s.renderWith(name, s.replayValues) }
 
-func (s *Table) withReplay(ctx context.Context, selection Selection, fn func(context.Context, *pgxpool.Conn, replayStatements) error) error {
+func (s *Table) withReplay(
+	ctx context.Context, selection Selection, fn func(context.Context, *pgxpool.Conn, replayStatements) error,
+) error {
 	m := s.config.Mapping
 	if !m.RecordsFailed() {
 		return ErrNoFailed
@@ -195,7 +207,8 @@ func (s *Table) Find(ctx context.Context, r Replay, limit int64) (found []RowKey
 // scan runs one of the statements that search for the rows of a selection. It allows a table scan
 // for SENT rows and for the waiting rows of a topic, because no index leads to them.
 func scan[T any](
-	ctx context.Context, s *Table, conn *pgxpool.Conn, stmts replayStatements, row pgx.RowToFunc[T], file string, r Replay, more pgx.NamedArgs,
+	ctx context.Context, s *Table, conn *pgxpool.Conn, stmts replayStatements,
+	row pgx.RowToFunc[T], file string, r Replay, more pgx.NamedArgs,
 ) (found []T, err error) {
 	tx, stmt := &pgx.Batch{}, stmts.render(file)
 	if r.Republish || r.Waiting {
@@ -350,9 +363,21 @@ func scanFailedRow(row pgx.CollectableRow) (FailedRow, error) {
 		g             FailedRow
 	)
 	err := ScanTargets{
-		"tableoid": &g.tableOID, "tid": &g.tid, "id": &id, "partition": &partition, "event_id": &g.Event, "topic": &g.Topic, "key": &g.EventKey,
-		"attempts": &g.Attempts, "created_at": &g.CreatedAt, "failed_at": &g.FailedAt, "error": &g.Error,
-		"headers": &g.Headers, "size": &g.Size, "payload": &g.Payload, "blocked": &g.Blocked,
+		"tableoid":   &g.tableOID,
+		"tid":        &g.tid,
+		"id":         &id,
+		"partition":  &partition,
+		"event_id":   &g.Event,
+		"topic":      &g.Topic,
+		"key":        &g.EventKey,
+		"attempts":   &g.Attempts,
+		"created_at": &g.CreatedAt,
+		"failed_at":  &g.FailedAt,
+		"error":      &g.Error,
+		"headers":    &g.Headers,
+		"size":       &g.Size,
+		"payload":    &g.Payload,
+		"blocked":    &g.Blocked,
 	}.Scan(row)
 	g.RowKey = RowKey{id.String, partition.String}
 	return g, err

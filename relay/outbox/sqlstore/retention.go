@@ -45,7 +45,8 @@ func (s *Table) PurgeFrom(ctx context.Context, from pgtype.Timestamptz) (deleted
 		}
 		stmt := stmts.Get("retention")
 		return RetryOnConflict(func() error {
-			tag, err := s.RunIn(ctx, conn, postgres.AsynchronousBatch(), stmt, pgx.NamedArgs{"window": s.config.Retention.Window, "sent_from": from})
+			args := pgx.NamedArgs{"window": s.config.Retention.Window, "sent_from": from}
+			tag, err := s.RunIn(ctx, conn, postgres.AsynchronousBatch(), stmt, args)
 			deleted = int(tag.RowsAffected())
 			return err
 		})

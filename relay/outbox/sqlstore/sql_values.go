@@ -35,7 +35,8 @@ func (c Config) Values(l Layout) Values {
 		"SecondJournalTable": outbox.Table{Schema: l.SecondJournal, Name: JournalTableName}.SQL(), "OfSecondJournal": false,
 		"IDType": CastName(l.Columns[m.ID].Type), "TokenType": CastName(l.Columns[m.ClaimToken].Type),
 		"PartitionType": CastName(l.Columns[m.PartitionKey].Type), "ErrorLength": errorLength(l.Columns[m.LastError]),
-		"BacklogCap": BacklogCap, "MaxEventBytes": maxEventBytes, "Partitioned": l.Columns[m.ID].Type != "" && !l.Columns[m.ID].Unpartitioned,
+		"BacklogCap": BacklogCap, "MaxEventBytes": maxEventBytes,
+		"Partitioned": l.Columns[m.ID].Type != "" && !l.Columns[m.ID].Unpartitioned,
 	}.With(columnNames(m)).With(columnValues(m, l.Columns)).With(sentValues(m, l.Columns)).With(c.ordering(l)).With(l.Partitions.values(m))
 }
 
@@ -71,8 +72,12 @@ func sentValues(m outbox.Mapping, shape outbox.Columns) Values {
 		sentTime = m.NextAttemptAt
 	}
 	return Values{
-		"SentTime": Quoted(sentTime), "SentIsFlag": shape.IsFlag(m.SentAt),
-		"IsSent": shape.IsSet(m.SentAt), "IsUnsent": shape.IsUnset(m.SentAt), "SentStamp": shape.Stamp(m.SentAt), "SentBlank": shape.Blank(m.SentAt),
+		"SentTime":   Quoted(sentTime),
+		"SentIsFlag": shape.IsFlag(m.SentAt),
+		"IsSent":     shape.IsSet(m.SentAt),
+		"IsUnsent":   shape.IsUnset(m.SentAt),
+		"SentStamp":  shape.Stamp(m.SentAt),
+		"SentBlank":  shape.Blank(m.SentAt),
 	}
 }
 
@@ -92,7 +97,8 @@ func columnValues(m outbox.Mapping, shape outbox.Columns) Values {
 	return Values{
 		"GenerationOrZero": number(m.Generation), "CounterOrZero": number(m.Counter()), "AttemptsOrZero": number(m.Attempts),
 		"TokenText": text(m.ClaimToken), "PartitionText": text(m.PartitionKey), "ErrorText": text(m.LastError),
-		"KeyText": keyText(m, shape), "RecordKey": recordKey(m, shape), "HeadersText": text(m.Headers), "TopicText": topicValue(m), "OwnTopic": ownTopic(m),
+		"KeyText": keyText(m, shape), "RecordKey": recordKey(m, shape), "HeadersText": text(m.Headers),
+		"TopicText": topicValue(m), "OwnTopic": ownTopic(m),
 		"CreatedOrNull": createdTime(m, shape), "JSONPayload": ifJSON(m.Payload, shape), "JSONHeaders": ifJSON(m.Headers, shape),
 		"HasCreated": m.CreatedAt != "", "UnsetUntil": unsetUntil,
 		"IsPostponed": "starts_with(" + text(m.LastError) + ", " + postgres.Literal(event.Postponed) + ")",
@@ -103,7 +109,8 @@ func columnValues(m outbox.Mapping, shape outbox.Columns) Values {
 func (c Config) ordering(l Layout) Values {
 	m := c.Mapping
 	return Values{
-		"ByShard": m.ByShard(), "ByKey": c.Order.ByKey, "Halt": c.Order.Halt && m.Failed != "", "OrderIsIndexed": !MayOverflowIndex(l.Columns[m.Order()]),
+		"ByShard": m.ByShard(), "ByKey": c.Order.ByKey, "Halt": c.Order.Halt && m.Failed != "",
+		"OrderIsIndexed": !MayOverflowIndex(l.Columns[m.Order()]),
 		"OrderIsInteger": isInteger(l.Columns[m.Order()]), "OrderIsPrimaryKey": m.Order() == m.ID && m.PartitionKey == "",
 		"Sequence": l.Sequence.Name, "SequenceOID": postgres.Literal(strconv.FormatUint(uint64(l.Sequence.OID), 10)),
 	}

@@ -197,7 +197,9 @@ func (s *Table) Run(ctx context.Context, conn *pgxpool.Conn, stmt Query, args pg
 }
 
 // RunIn appends the statement to tx and commits it.
-func (s *Table) RunIn(ctx context.Context, conn *pgxpool.Conn, tx *pgx.Batch, stmt Query, args pgx.NamedArgs) (tag pgconn.CommandTag, err error) {
+func (s *Table) RunIn(
+	ctx context.Context, conn *pgxpool.Conn, tx *pgx.Batch, stmt Query, args pgx.NamedArgs,
+) (tag pgconn.CommandTag, err error) {
 	tx.Queue(stmt.SQL, stmt.Args(args)...).Exec(func(t pgconn.CommandTag) error {
 		tag = t
 		return nil
@@ -207,7 +209,9 @@ func (s *Table) RunIn(ctx context.Context, conn *pgxpool.Conn, tx *pgx.Batch, st
 }
 
 // QueryAll runs one statement in a transaction of its own and collects its rows.
-func QueryAll[T any](ctx context.Context, s *Table, conn *pgxpool.Conn, scan pgx.RowToFunc[T], stmt Query, args pgx.NamedArgs) (found []T, err error) {
+func QueryAll[T any](
+	ctx context.Context, s *Table, conn *pgxpool.Conn, scan pgx.RowToFunc[T], stmt Query, args pgx.NamedArgs,
+) (found []T, err error) {
 	tx := &pgx.Batch{}
 	tx.Queue(stmt.SQL, stmt.Args(args)...).Query(func(rows pgx.Rows) (err error) {
 		found, err = pgx.CollectRows(rows, scan)
@@ -218,7 +222,9 @@ func QueryAll[T any](ctx context.Context, s *Table, conn *pgxpool.Conn, scan pgx
 }
 
 // QueryOne is QueryAll for a statement that always returns one row.
-func QueryOne[T any](ctx context.Context, s *Table, conn *pgxpool.Conn, scan pgx.RowToFunc[T], stmt Query, args pgx.NamedArgs) (found T, err error) {
+func QueryOne[T any](
+	ctx context.Context, s *Table, conn *pgxpool.Conn, scan pgx.RowToFunc[T], stmt Query, args pgx.NamedArgs,
+) (found T, err error) {
 	results, err := QueryAll(ctx, s, conn, scan, stmt, args)
 	if err == nil && len(results) != 1 {
 		err = ErrUnexpectedResult
@@ -277,5 +283,9 @@ func (o Order) Problem(m outbox.Mapping, l Layout) *problem.Problem {
 	if !o.ByKey {
 		needs = "claims by shard need an integer in every row, even without ordering"
 	}
-	return &problem.Problem{Code: problem.ColumnsMistyped, Details: []string{"sequence"}, Err: fmt.Errorf("%s, and %q %s", needs, m.Order(), why)}
+	return &problem.Problem{
+		Code:    problem.ColumnsMistyped,
+		Details: []string{"sequence"},
+		Err:     fmt.Errorf("%s, and %q %s", needs, m.Order(), why),
+	}
 }

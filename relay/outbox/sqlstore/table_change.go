@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/postgres"
@@ -52,7 +51,8 @@ func (s *Table) CommitIfSameTable(ctx context.Context, conn *pgxpool.Conn, trans
 // its other statements on the table, with the template "checkedVersion".
 func (s *Table) CommitChecked(ctx context.Context, conn *pgxpool.Conn, transaction *pgx.Batch, stmts *Statements) error {
 	if stmts.forOwnRows != nil {
-		transaction.Queue(stmts.Get("partitions_empty").SQL).QueryRow(func(row pgx.Row) error { return assertion(row.Scan(nil), errPartitionFilled) })
+		transaction.Queue(stmts.Get("partitions_empty").SQL).
+			QueryRow(func(row pgx.Row) error { return assertion(row.Scan(nil), errPartitionFilled) })
 	}
 	return s.db.Flush(ctx, conn, transaction)
 }
@@ -152,8 +152,10 @@ func isAboutLayout(err error) bool {
 	}
 	codes := []problem.Code{problem.TableMissing, problem.ColumnsMissing, problem.ColumnsMistyped, problem.PermissionDenied}
 	const undefinedObject = "42704"
-	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && server.Code == undefinedObject || err != nil && slices.Contains(codes, postgres.Classify(err).Code)
+	if sqlState(err) == undefinedObject {
+		return true
+	}
+	return err != nil && slices.Contains(codes, postgres.Classify(err).Code)
 }
 
 // forget drops outdated statements, and the connections on which they are prepared.

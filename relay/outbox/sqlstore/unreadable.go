@@ -29,8 +29,10 @@ const (
 
 // MayBeUnreadable says whether the content of one row can cause the error of a read.
 func MayBeUnreadable(err error) bool {
-	return errors.Is(err, postgres.ErrResponseTooLarge) || sqlState(err) == internalError ||
-		IsCausedByRow(err) && postgres.Classify(err).Code == problem.DatabaseFailed
+	if errors.Is(err, postgres.ErrResponseTooLarge) || sqlState(err) == internalError {
+		return true
+	}
+	return IsCausedByRow(err) && postgres.Classify(err).Code == problem.DatabaseFailed
 }
 
 // IsTimeout says whether a statement ran out of time or of the server's resources.
@@ -89,18 +91,20 @@ func NarrowDown[T any](items []T, mayBeItem func(error) bool, try func([]T) erro
 
 func (r *Reader) readAlone(ctx context.Context, i int) error {
 	if bytes := r.Rows[i].Bytes; bytes > maxEventBytes {
-		return r.refuse(ctx, i, fmt.Sprintf("the event is too large: its size of %d bytes or more exceeds the limit of %d", bytes, maxEventBytes))
+		reason := fmt.Sprintf("the event is too large: its size of %d bytes or more exceeds the limit of %d", bytes, maxEventBytes)
+		return r.refuse(ctx, i, reason)
 	}
 	finishOutline := r.startOutline(ctx, i)
 	err := r.readChunk(ctx, []int{i})
 	outline, isQuick := finishOutline(IsTimeout(err))
+	mayBeLarge := r.Rows[i].Bytes > ChunkBytes || outline.compressed
 	switch {
 	case err == nil:
 		r.chunkRows *= 2
 		return nil
 	case MayBeUnreadable(err):
 		return r.refuse(ctx, i, whyUnreadable(err))
-	case IsTimeout(err) && isQuick && (r.Rows[i].Bytes > ChunkBytes || outline.compressed):
+	case IsTimeout(err) && isQuick && mayBeLarge:
 		outline.event.TooSlow = true
 		r.setInvalid(i, outline, "the row is too large to read: PostgreSQL ran out of time or memory, while it answered other queries")
 		return nil
@@ -139,12 +143,13 @@ type outline struct {
 func (r *Reader) readOutline(ctx context.Context, i int) (o outline, err error) {
 	var id pgtype.Text
 	columns := ScanTargets{"event_id": &id, "key": &o.event.Key, "compressed": &o.compressed}
-	err = r.Query(ctx, RowQuery{Statement: "read_key", Rows: []int{i}, MaxBytes: ChunkBytes, MayOverlap: true, Scan: func(result pgx.Rows) error {
+	scanOutline := func(result pgx.Rows) error {
 		return columns.ForEach(result, func() error {
 			o.event.ID, o.exists = id.String, true
 			return nil
 		})
-	}})
+	}
+	err = r.Query(ctx, RowQuery{Statement: "read_key", Rows: []int{i}, MaxBytes: ChunkBytes, MayOverlap: true, Scan: scanOutline})
 	return o, err
 }
 
@@ -190,7 +195,9 @@ type rawIdentity struct {
 // FindUnreadableIDs looks for the cause of a claim's error. It returns the arguments of
 // unreadable_fail.sql, or nil if it finds no such row. args are those of the store's
 // "claimCandidates".
-func (s *Table) FindUnreadableIDs(ctx context.Context, conn *pgxpool.Conn, stmts *Statements, claimErr error, args pgx.NamedArgs) pgx.NamedArgs {
+func (s *Table) FindUnreadableIDs(
+	ctx context.Context, conn *pgxpool.Conn, stmts *Statements, claimErr error, args pgx.NamedArgs,
+) pgx.NamedArgs {
 	if !IsEncodingError(claimErr) {
 		return nil
 	}

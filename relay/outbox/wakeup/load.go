@@ -36,7 +36,8 @@ func (l *load) committed(now time.Time) {
 }
 
 func (l *load) needsProbe() bool {
-	return l.sinceProbe >= probeEvery || l.sinceProbe > 0 && (l.slow > 0 || l.isBurst)
+	suspectsHighLoad := l.slow > 0 || l.isBurst
+	return l.sinceProbe >= probeEvery || (l.sinceProbe > 0 && suspectsHighLoad)
 }
 
 func (l *load) probed(waited time.Duration) {

@@ -104,7 +104,7 @@ func (w *watermark) await(open []Writer, now time.Time, passWithoutXID bool) {
 // awaited one that was not prepared yet.
 func stillOpen(awaited, open []Writer) []Writer {
 	return slices.DeleteFunc(slices.Clone(open), func(now Writer) bool {
-		return !slices.ContainsFunc(awaited, func(then Writer) bool { return now.Name == then.Name || now.Prepared && !then.Prepared })
+		return !slices.ContainsFunc(awaited, func(then Writer) bool { return now.Name == then.Name || (now.Prepared && !then.Prepared) })
 	})
 }
 

@@ -54,7 +54,10 @@ type division struct {
 
 // UntilBalance is the time until Balance should be called again.
 func (s *Session) UntilBalance() time.Duration {
-	if role := s.Role(); role == Solo && !s.config.IsEnough() || role != Leaving && s.isLeaving.Load() {
+	role := s.Role()
+	needsHelp := role == Solo && !s.config.IsEnough()
+	mustStartLeaving := role != Leaving && s.isLeaving.Load()
+	if needsHelp || mustStartLeaving {
 		return 0
 	}
 	s.mu.Lock()
@@ -64,7 +67,8 @@ func (s *Session) UntilBalance() time.Duration {
 
 func (s *Session) planBalance(began time.Time, seen signs) {
 	d, owned := &s.division, len(Owned(s.Shards()))
-	if owned != d.share || owned > 0 && !s.locks.member.isHeld {
+	mustGiveUpShards := owned > 0 && !s.locks.member.isHeld
+	if owned != d.share || mustGiveUpShards {
 		d.handoverSince = cmp.Or(d.handoverSince, time.Now())
 	} else {
 		d.handoverSince = time.Time{}
@@ -112,7 +116,8 @@ func (s *Session) updateShare(ctx context.Context, seen signs) (taken []int64, e
 		d.share, d.others = min(d.share, owned), nil
 		return All(), s.handOver(ctx, seen)
 	}
-	if !seen.IsAsked && !seen.HasVacancy && owned == d.share && time.Since(d.readAt) <= readOwnersEvery {
+	isBalanced := !seen.IsAsked && !seen.HasVacancy && owned == d.share
+	if isBalanced && time.Since(d.readAt) <= readOwnersEvery {
 		return All(), nil
 	}
 	found, err := ReadOwners(ctx, s.conn, s.config.Keys)
@@ -132,9 +137,10 @@ func (s *Session) handOver(ctx context.Context, seen signs) error {
 	wasMember := !d.readAt.IsZero()
 	d.readAt = time.Time{}
 	hasWaited := !wasMember && time.Since(d.handoverSince) > handoverWait
+	isWaitOver := seen.IsAsked || hasWaited
 	switch {
 	case d.share == 0:
-	case seen.IsAsked || hasWaited || !s.isWorking() || s.resignation.staysBack:
+	case isWaitOver || !s.isWorking() || s.resignation.staysBack:
 		d.share = 0
 	case wasMember:
 		d.handoverSince = time.Now()
@@ -202,7 +208,9 @@ func (s *Session) giveUp(share int) (released []int64, hasFewerUsable bool) {
 	surplus := others[max(0, min(len(others), share-len(owned)+len(others))):]
 	for _, id := range owned {
 		shard, isSurplus := &s.shards[id], slices.Contains(surplus, id)
-		hasFewerUsable = hasFewerUsable || isSurplus && shard.Usable
+		if isSurplus && shard.Usable {
+			hasFewerUsable = true
+		}
 		shard.Usable = !isSurplus
 		if !shard.Usable && shard.Reservations == 0 {
 			shard.Owned = false
@@ -221,7 +229,9 @@ func (s *Session) wanted(share int, taken []int64) (ids []int64) {
 			continue
 		}
 		s.division.freeSince[id] = cmp.Or(s.division.freeSince[id], time.Now())
-		if len(owned)+len(ids) < share || s.locks.member.isHeld && time.Since(s.division.freeSince[id]) > adoptAfter {
+		isBelowShare := len(owned)+len(ids) < share
+		mayAdopt := s.locks.member.isHeld && time.Since(s.division.freeSince[id]) > adoptAfter
+		if isBelowShare || mayAdopt {
 			ids = append(ids, id)
 		}
 	}

@@ -118,7 +118,11 @@ type Owners struct {
 
 // ReadOwners lists the relays that want shards, and the shards that have an owner.
 func ReadOwners(ctx context.Context, q postgres.Querier, keys Keys) (Owners, error) {
-	result, err := q.Query(ctx, ownersSQL, pgx.StrictNamedArgs{"member_key": keys.Member, "shard_key": keys.Shard, "session_key": keys.Session})
+	result, err := q.Query(ctx, ownersSQL, pgx.StrictNamedArgs{
+		"member_key":  keys.Member,
+		"shard_key":   keys.Shard,
+		"session_key": keys.Session,
+	})
 	if err != nil {
 		return Owners{}, err
 	}
@@ -150,7 +154,8 @@ func (s *Session) heartbeat(ctx context.Context, wantsSolo bool, shards, members
 		"wants_solo": wantsSolo, "solo_key": keys.Solo, "asking_key": keys.Asking,
 		"shard_key": keys.Shard, "shards": shards, "member_key": keys.Member, "members": members,
 	}
-	err = postgres.Guard(s.conn).QueryRow(ctx, heartbeatSQL, args).Scan(&seen.HasBecomeSolo, &seen.HasOtherSolo, &seen.IsAsked, &seen.HasVacancy)
+	err = postgres.Guard(s.conn).QueryRow(ctx, heartbeatSQL, args).
+		Scan(&seen.HasBecomeSolo, &seen.HasOtherSolo, &seen.IsAsked, &seen.HasVacancy)
 	if err == nil {
 		s.mu.Lock()
 		s.confirmedAt = sent

@@ -197,8 +197,8 @@ func (r *Record) Survived(b Batch) {
 	}
 	r.pass(b.Passed)
 	r.lastSuspect = cmp.Or(r.lastSuspect, b.SequencePosition)
-	isPastCrashes := r.probationLeft <= 0 || r.lastSuspect != nil && b.ResumeAt > *r.lastSuspect
-	if b.IsLast || isPastCrashes && r.failures == 0 {
+	isPastCrashes := r.probationLeft <= 0 || (r.lastSuspect != nil && b.ResumeAt > *r.lastSuspect)
+	if b.IsLast || (isPastCrashes && r.failures == 0) {
 		*r = Record{isEntered: r.isEntered}
 	}
 	r.updateState()
