@@ -39,7 +39,11 @@ var badRowMutations = []mutation{
 	},
 	{
 		"a claim in rows that reads JSON to measure it",
-		overlay.Change{File: "relay/outbox/sqlstore/sql/shared_content.sql", Old: `COALESCE({{if .JSONPayload}}pg_column_size`, New: `COALESCE({{if false}}pg_column_size`},
+		overlay.Change{
+			File: "relay/outbox/sqlstore/sql/shared_content.sql",
+			Old:  `COALESCE(pg_column_size({{.JSONPayload}})`,
+			New:  `COALESCE(octet_length({{.Payload}})`,
+		},
 		test{store, "TestConformance/bad rows/damaged jsonb"},
 	},
 	{
@@ -49,7 +53,11 @@ var badRowMutations = []mutation{
 	},
 	{
 		"a large row that is blamed for an overloaded database",
-		overlay.Change{File: unreadable, Old: `outline, isQuick := finishOutline(IsTimeout(err))`, New: `outline, isQuick := finishOutline(false); outline.exists, isQuick = true, true`},
+		overlay.Change{
+			File: unreadable,
+			Old:  `outline, isQuick := finishOutline(IsTimeout(err))`,
+			New:  `outline, isQuick := finishOutline(false); outline.exists, isQuick = true, true`,
+		},
 		test{shards, "TestConformance/overload"},
 	},
 	{
@@ -69,7 +77,11 @@ var badRowMutations = []mutation{
 	},
 	{
 		"a survivor that repairs the verdict of another relay's crash",
-		overlay.Change{File: shards + "/sql/unfail_poison.sql", Old: `THEN o.{{.NextAttemptAt}} IN`, New: `THEN true OR o.{{.NextAttemptAt}} IN`},
+		overlay.Change{
+			File: shards + "/sql/unfail_poison.sql",
+			Old:  `THEN o.{{.NextAttemptAt}} IN`,
+			New:  `THEN true OR o.{{.NextAttemptAt}} IN`,
+		},
 		test{shards, "TestSurvivorLeavesTheVerdictOfALaterCrash"},
 	},
 	{

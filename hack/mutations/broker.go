@@ -83,7 +83,11 @@ var brokerMutations = []mutation{
 	},
 	{
 		"a part that leaves its entry although the old leader has appended it",
-		overlay.Change{File: publish + "/wire/classify.go", Old: `sarama.ErrNotLeaderForPartition:        {Class: ClassMaybeAppended`, New: `sarama.ErrNotLeaderForPartition: {Class: ClassBroker`},
+		overlay.Change{
+			File: publish + "/wire/classify.go",
+			Old:  `sarama.ErrNotLeaderForPartition:        {Class: ClassMaybeAppended`,
+			New:  `sarama.ErrNotLeaderForPartition: {Class: ClassBroker`,
+		},
 		test{publish, "TestAnswerOfAFormerLeaderKeepsTheEntry"},
 	},
 	{

@@ -13,7 +13,11 @@ var destinationMutations = []mutation{
 	},
 	{
 		"a resource that is known by its name",
-		overlay.Change{File: destination + "/record.go", Old: `return r.FleetUID == other.FleetUID`, New: `return r.FleetName == other.FleetName`},
+		overlay.Change{
+			File: destination + "/record.go",
+			Old:  `return r.FleetUID == other.FleetUID`,
+			New:  `return r.FleetName == other.FleetName`,
+		},
 		test{destination, "TestJudge"},
 	},
 	{

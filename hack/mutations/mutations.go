@@ -30,16 +30,18 @@ const (
 // every is a case of TestStore, which runs on every kind of table with claims in rows.
 func every(name string) test { return test{store, "TestStore/Relayfleet/" + name} }
 
-var mutations = slices.Concat(rowMutations, shardMutations, wakeUpMutations, settleMutations, badRowMutations, brokerMutations, checkMutations, auditMutations,
-	journalMutations, roundTripMutations, destinationMutations, oneClusterMutations, repairMutations, peekMutations, spareMutations,
-	statusMutations)
+var mutations = slices.Concat(
+	rowMutations, shardMutations, wakeUpMutations, settleMutations, badRowMutations, brokerMutations, checkMutations,
+	auditMutations, journalMutations, roundTripMutations, destinationMutations, oneClusterMutations, repairMutations,
+	peekMutations, spareMutations, statusMutations,
+)
 
 // rowMutations are sorted by what they break.
 var rowMutations = []mutation{
 	// The guard of every settle, release and renewal.
 	{
 		"a guard without the generation",
-		overlay.Change{File: guard, Old: `)) IS TRUE{{end}}{{template`, New: `)) IS NOT NULL{{end}}{{template`},
+		overlay.Change{File: guard, Old: "(id, generation)\n      )) IS TRUE", New: "(id, generation)\n      )) IS NOT NULL"},
 		every("the guard rejects a stale claim"),
 	},
 	{
@@ -86,7 +88,11 @@ var rowMutations = []mutation{
 	},
 	{
 		"a claim without a new generation",
-		overlay.Change{File: store + "/sql/shared_claim.sql", Old: `COALESCE(o.{{.Generation}}, 0) + 1`, New: `COALESCE(o.{{.Generation}}, 0)`},
+		overlay.Change{
+			File: store + "/sql/shared_claim.sql",
+			Old:  `COALESCE(o.{{.Generation}}, 0) + 1`,
+			New:  `COALESCE(o.{{.Generation}}, 0)`,
+		},
 		every("a claim takes the oldest rows and charges an attempt"),
 	},
 	{
@@ -116,7 +122,11 @@ var rowMutations = []mutation{
 	},
 	{
 		"a claim whose lease is counted from its response",
-		overlay.Change{File: store + "/claim.go", Old: `Isolated: pending.isIsolated(), Started: pending.started,`, New: `Isolated: pending.isIsolated(), Started: time.Now(),`},
+		overlay.Change{
+			File: store + "/claim.go",
+			Old:  `Isolated: pending.isIsolated(), Started: pending.started,`,
+			New:  `Isolated: pending.isIsolated(), Started: time.Now(),`,
+		},
 		test{store, "TestLeaseExpiresInRelayNoLaterThanInDatabase"},
 	},
 	{
@@ -133,7 +143,11 @@ var rowMutations = []mutation{
 	// Poison events.
 	{
 		"an ordinary claim that takes suspected poison events",
-		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: `o.{{.Counter}} < 2`, New: `true`},
+		overlay.Change{
+			File: store + "/sql/shared_claimable.sql",
+			Old:  `{{.InProgress}} OR o.{{.Counter}} < 2`,
+			New:  `{{.InProgress}} OR true`,
+		},
 		every("suspected poison events are claimed in shrinking batches"),
 	},
 	{
@@ -150,7 +164,11 @@ var rowMutations = []mutation{
 	// The settle.
 	{
 		"a settle that records refusals before what is published",
-		overlay.Change{File: store + "/settle.go", Old: `{event.Sent, event.Retry, event.Fail}`, New: `{event.Retry, event.Fail, event.Sent}`},
+		overlay.Change{
+			File: store + "/settle.go",
+			Old:  `{event.Sent, event.Retry, event.Fail}`,
+			New:  `{event.Retry, event.Fail, event.Sent}`,
+		},
 		test{store, "TestSettleRecordsSentEventsFirst"},
 	},
 	{
@@ -185,7 +203,11 @@ var rowMutations = []mutation{
 	},
 	{
 		"a later event of a key that is recorded before an earlier one",
-		overlay.Change{File: pipeline + "/settle.go", Old: `bytes.Equal(events[i].Key, events[failed].Key)`, New: `bytes.Equal(nil, events[failed].Key)`},
+		overlay.Change{
+			File: pipeline + "/settle.go",
+			Old:  `bytes.Equal(events[i].Key, events[failed].Key)`,
+			New:  `bytes.Equal(nil, events[failed].Key)`,
+		},
 		test{pipeline, "TestLockedRowBlocksLaterEventsOfItsKey"},
 	},
 	{
@@ -205,7 +227,11 @@ var rowMutations = []mutation{
 	},
 	{
 		"an ordered claim that takes what its owner has settled meanwhile",
-		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: "({{.ReadyOrInProgress}})" + andIsDue, New: "({{.ReadyOrInProgress}})"},
+		overlay.Change{
+			File: store + "/sql/shared_claimable.sql",
+			Old:  "({{.ReadyOrInProgress}})" + andIsDue,
+			New:  "({{.ReadyOrInProgress}})",
+		},
 		test{store, "TestConcurrentlySettledRowIsNotClaimed/whole"},
 	},
 	{
@@ -220,7 +246,7 @@ var rowMutations = []mutation{
 	},
 	{
 		"a sequence that falls unnoticed",
-		overlay.Change{File: store + "/sequence.go", Old: `pending.sequencePosition < w.sequencePosition || `, New: ``},
+		overlay.Change{File: store + "/sequence.go", Old: `pending.sequencePosition < w.sequencePosition`, New: `false`},
 		test{store, "TestSequenceBehindStopsClaimsUntilItIsRepaired"},
 	},
 	{
@@ -235,7 +261,11 @@ var rowMutations = []mutation{
 	},
 	{
 		"an ordered claim that steps over a locked row",
-		overlay.Change{File: ordered, Old: `WHERE COALESCE(((SELECT firsts FROM skipped)`, New: `WHERE true OR COALESCE(((SELECT firsts FROM skipped)`},
+		overlay.Change{
+			File: ordered,
+			Old:  `WHERE COALESCE(((SELECT firsts FROM skipped)`,
+			New:  `WHERE true OR COALESCE(((SELECT firsts FROM skipped)`,
+		},
 		test{store, "TestLockedRowBlocksLaterRowsOfItsKey/whole"},
 	},
 	{
@@ -262,7 +292,11 @@ var rowMutations = []mutation{
 	// The watermark.
 	{
 		"a watermark that no claim ever looks below",
-		overlay.Change{File: store + "/watermark.go", Old: `w.dueTime.IsZero() || started.Sub(w.fullScanAt) >= fullScanPace.After(w.fullScanCost)`, New: `w.dueTime.IsZero()`},
+		overlay.Change{
+			File: store + "/watermark.go",
+			Old:  `w.dueTime.IsZero() || started.Sub(w.fullScanAt) >= fullScanPace.After(w.fullScanCost)`,
+			New:  `w.dueTime.IsZero()`,
+		},
 		test{store, "TestWatermark"},
 	},
 	{
@@ -277,14 +311,22 @@ var rowMutations = []mutation{
 	},
 	{
 		"a replay below the watermarks of others",
-		overlay.Change{File: store + "/sql/replay.sql", Old: `{{.NextAttemptAt}} = statement_timestamp()`, New: `{{.NextAttemptAt}} = o.{{.NextAttemptAt}}`},
+		overlay.Change{
+			File: store + "/sql/replay.sql",
+			Old:  `{{.NextAttemptAt}} = statement_timestamp()`,
+			New:  `{{.NextAttemptAt}} = o.{{.NextAttemptAt}}`,
+		},
 		test{store, "TestReplayedEventIsAboveAllWatermarks"},
 	},
 
 	// The deadline: the end of the lease, and its renewal.
 	{
 		"a deadline without a margin for the settle",
-		overlay.Change{File: pipeline + "/lease.go", Old: `b.Lease - settings.Margin(b.Lease)`, New: `b.Lease - 0*settings.Margin(b.Lease)`},
+		overlay.Change{
+			File: pipeline + "/lease.go",
+			Old:  `b.Lease - settings.Margin(b.Lease)`,
+			New:  `b.Lease - 0*settings.Margin(b.Lease)`,
+		},
 		test{pipeline, "TestTheDeadlineLeavesTimeForTheSettle"},
 	},
 	{
@@ -299,7 +341,11 @@ var rowMutations = []mutation{
 	},
 	{
 		"a renewed lease that is counted from the answer",
-		overlay.Change{File: pipeline + "/lease.go", Old: `leased.extend(begun.Add(leased.batch.Lease))`, New: `leased.extend(begun.Add(time.Since(begun) + leased.batch.Lease))`},
+		overlay.Change{
+			File: pipeline + "/lease.go",
+			Old:  `leased.extend(begun.Add(leased.batch.Lease))`,
+			New:  `leased.extend(begun.Add(time.Since(begun) + leased.batch.Lease))`,
+		},
 		test{pipeline, "TestRenewedLeaseCountsFromRequest"},
 	},
 	{
@@ -319,7 +365,11 @@ var rowMutations = []mutation{
 	},
 	{
 		"a renewal by who has lost the table",
-		overlay.Change{File: store + "/settle.go", Old: `args: pgx.NamedArgs{"lease": s.config.Lease}, isRenewal: true,`, New: `args: pgx.NamedArgs{"lease": s.config.Lease},`},
+		overlay.Change{
+			File: store + "/settle.go",
+			Old:  `args: pgx.NamedArgs{"lease": s.config.Lease}, isRenewal: true,`,
+			New:  `args: pgx.NamedArgs{"lease": s.config.Lease},`,
+		},
 		test{store, "TestLostOwnershipAllowsOnlySettles"},
 	},
 	{

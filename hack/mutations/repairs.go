@@ -11,7 +11,7 @@ var repairMutations = []mutation{
 	},
 	{
 		"repair: a marked row that a takeover does not count",
-		overlay.Change{File: shards + "/journal_takeover.go", Old: `!r.wasMarked && `, New: ``},
+		overlay.Change{File: shards + "/journal_takeover.go", Old: `if r.wasMarked {`, New: `if false {`},
 		test{shards, "TestMarkedRowOfAnEntryIsRemovedOrInDoubt/the relay dies before the removal"},
 	},
 	{
@@ -21,7 +21,11 @@ var repairMutations = []mutation{
 	},
 	{
 		"repair: a mark that takes a claimed row",
-		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: `o.{{.LeaseTime}} > statement_timestamp()) IS NOT TRUE`, New: `false) IS NOT TRUE`},
+		overlay.Change{
+			File: store + "/sql/shared_claimable.sql",
+			Old:  `o.{{.LeaseTime}} > statement_timestamp()) IS NOT TRUE`,
+			New:  `false) IS NOT TRUE`,
+		},
 		test{store, "TestConformance/plain table/an event that is marked on its way is published once"},
 	},
 	{

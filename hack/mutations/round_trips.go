@@ -12,7 +12,11 @@ func sampled(name string) test {
 var roundTripMutations = []mutation{
 	{
 		"a cut transaction that keeps its locks",
-		overlay.Change{File: "relay/postgres/session.go", Old: `milliseconds(max(c.Lease, c.StatementTimeout+time.Second))`, New: `milliseconds(time.Hour)`},
+		overlay.Change{
+			File: "relay/postgres/session.go",
+			Old:  `milliseconds(max(c.Lease, c.StatementTimeout+time.Second))`,
+			New:  `milliseconds(time.Hour)`,
+		},
 		sampled("journal_write,settle_sent,same_file/cut-and-node-lost"),
 	},
 	{
@@ -37,7 +41,7 @@ var roundTripMutations = []mutation{
 	},
 	{
 		"a transaction timeout that stays in a pooler's session",
-		overlay.Change{File: "relay/postgres/sql/session_settings.sql", Old: `{{if .Pooled}}0{{else}}`, New: `{{if false}}0{{else}}`},
+		overlay.Change{File: "relay/postgres/sql/session_settings.sql", Old: `{{- if .Pooled}}`, New: `{{- if false}}`},
 		test{"relay/postgres", "TestTransactionTimeoutBehindAPoolerLastsOneTransaction"},
 	},
 	{
@@ -67,12 +71,16 @@ var roundTripMutations = []mutation{
 	},
 	{
 		"a trigger's error that refuses a pooler",
-		overlay.Change{File: "relay/postgres/backend.go", Old: `err.Where == "" && `},
+		overlay.Change{File: "relay/postgres/backend.go", Old: `err.Where != ""`, New: `false`},
 		test{"relay/postgres", "TestLostBackendsAndErrorsOfTriggersAreNoMismatch"},
 	},
 	{
 		"a wake lock that is taken in any backend of a pooler",
-		overlay.Change{File: "relay/outbox/wakeup/waker.go", Old: `postgres.Guard(s.conn).QueryRow(ctx, lockSQL`, New: `s.conn.QueryRow(ctx, lockSQL`},
+		overlay.Change{
+			File: "relay/outbox/wakeup/waker.go",
+			Old:  `postgres.Guard(s.conn).QueryRow(ctx, lockSQL`,
+			New:  `s.conn.QueryRow(ctx, lockSQL`,
+		},
 		test{"relay/outbox/wakeup", "TestWakerLeavesBackendsOfOtherClientsAlone"},
 	},
 	{

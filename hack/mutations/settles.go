@@ -26,7 +26,7 @@ var settleMutations = []mutation{
 	},
 	{
 		"an unsettled row under a shared lock that is marked for good",
-		overlay.Change{File: shards + "/sql/settle_lock.sql", Old: `{{if .KeepsRows}}NO KEY {{end}}`, New: `NO KEY `},
+		overlay.Change{File: shards + "/sql/settle_lock.sql", Old: `FOR UPDATE OF o`, New: `FOR NO KEY UPDATE OF o`},
 		test{shards, "TestRowUnderASharedLockIsDeletedLater"},
 	},
 	{
@@ -46,7 +46,11 @@ var settleMutations = []mutation{
 	},
 	{
 		"interference by shard: a lost response that counts as a delete",
-		overlay.Change{File: shards + "/interference.go", Old: `sqlstore.IsRolledBack(err) ||`, New: `sqlstore.IsRolledBack(err) || true ||`},
+		overlay.Change{
+			File: shards + "/interference.go",
+			Old:  `sqlstore.IsRolledBack(err) ||`,
+			New:  `sqlstore.IsRolledBack(err) || true ||`,
+		},
 		test{shards, "TestConformance/lost settle response"},
 	},
 	{

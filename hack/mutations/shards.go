@@ -18,7 +18,11 @@ var shardMutations = []mutation{
 	},
 	{
 		"a rate limit that each relay has for itself",
-		overlay.Change{File: "relay/outbox/ratelimit/sql/rate_limit_take.sql", Old: `pg_try_advisory_lock(`, New: `pg_try_advisory_lock_shared(`},
+		overlay.Change{
+			File: "relay/outbox/ratelimit/sql/rate_limit_take.sql",
+			Old:  `pg_try_advisory_lock(`,
+			New:  `pg_try_advisory_lock_shared(`,
+		},
 		test{"relay/outbox/ratelimit", "TestRelaysShareTheTokens"},
 	},
 	{
@@ -28,7 +32,11 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard lease that counts from the claim",
-		overlay.Change{File: shards + "/claim.go", Old: `c.session.owner.LeaseLeft(b.Started)`, New: `c.session.owner.LeaseLeft(time.Time{})`},
+		overlay.Change{
+			File: shards + "/claim.go",
+			Old:  `c.session.owner.LeaseLeft(b.Started)`,
+			New:  `c.session.owner.LeaseLeft(time.Time{})`,
+		},
 		test{shards, "TestLeaseCountsFromTheLastHeartbeat"},
 	},
 	{
@@ -48,7 +56,11 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard that is not rescanned after a long writer",
-		overlay.Change{File: shards + "/cursor/watermark.go", Old: `rewindAll(below)`, New: `rewindAll(max(below, c.state.watermark.value))`},
+		overlay.Change{
+			File: shards + "/cursor/watermark.go",
+			Old:  `rewindAll(below)`,
+			New:  `rewindAll(max(below, c.state.watermark.value))`,
+		},
 		test{shards, "TestWatermarkPassesALongWriterAndReturnsForIt"},
 	},
 	{
@@ -73,7 +85,11 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard search that passes an open writer",
-		overlay.Change{File: shards + "/cursor/cursor.go", Old: `min(to, planned.watermark.value)`, New: `min(to, planned.watermark.highest)`},
+		overlay.Change{
+			File: shards + "/cursor/cursor.go",
+			Old:  `min(to, planned.watermark.value)`,
+			New:  `min(to, planned.watermark.highest)`,
+		},
 		test{shards + "/cursor", "TestNoScanSkipsACommittedRow"},
 	},
 	{
@@ -83,7 +99,11 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard sample that passes a long writer",
-		overlay.Change{File: shards + "/survey.go", Old: `RewindForEndedWriters(before, state.OpenWriters,`, New: `RewindForEndedWriters(before, before.LongWriters(),`},
+		overlay.Change{
+			File: shards + "/survey.go",
+			Old:  `RewindForEndedWriters(before, state.OpenWriters,`,
+			New:  `RewindForEndedWriters(before, before.LongWriters(),`,
+		},
 		test{shards, "TestSampleCountsALongWriterThatNoClaimHasSeenEnd"},
 	},
 	{
@@ -173,7 +193,11 @@ var shardMutations = []mutation{
 	},
 	{
 		"a search for low rows that ends at a lowered watermark",
-		overlay.Change{File: shards + "/search.go", Old: `max(highest, view.Position(shard))`, New: `min(max(highest, view.Position(shard)), view.Watermark())`},
+		overlay.Change{
+			File: shards + "/search.go",
+			Old:  `max(highest, view.Position(shard))`,
+			New:  `min(max(highest, view.Position(shard)), view.Watermark())`,
+		},
 		test{shards, "TestRowAboveALoweredWatermarkIsFound"},
 	},
 	{
@@ -198,12 +222,20 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard position that stays after a declined settle",
-		overlay.Change{File: shards + "/plan.go", Old: `view.Advance(previous.view, previous.progress(scan))`, New: `p.cursor.Advance(previous.view, previous.progress(scan)); view = p.cursor.View()`},
+		overlay.Change{
+			File: shards + "/plan.go",
+			Old:  `view.Advance(previous.view, previous.progress(scan))`,
+			New:  `p.cursor.Advance(previous.view, previous.progress(scan)); view = p.cursor.View()`,
+		},
 		test{shards, "TestDeclinedSettleAndClaimSkipsNoEvent/updated rows"},
 	},
 	{
 		"a shard settle by address without the row version",
-		overlay.Change{File: shards + "/sql/shared_rows.sql", Old: `o.xmin = (@versions::xid[])[width_bucket(o.ctid, @tids::tid[])]`, New: `@versions::xid[] IS NOT NULL`},
+		overlay.Change{
+			File: shards + "/sql/shared_rows.sql",
+			Old:  `o.xmin = (@versions::xid[])[width_bucket(o.ctid, @tids::tid[])]`,
+			New:  `@versions::xid[] IS NOT NULL`,
+		},
 		test{shards, "TestSettleSparesAnotherEventWithTheSameAddressAndID"},
 	},
 	{
@@ -218,7 +250,11 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard batch whose payloads overlap",
-		overlay.Change{File: "relay/outbox/sqlstore/content.go", Old: `append(b.space, payload...)`, New: `append(b.space, payload...)[:start]`},
+		overlay.Change{
+			File: "relay/outbox/sqlstore/content.go",
+			Old:  `append(b.space, payload...)`,
+			New:  `append(b.space, payload...)[:start]`,
+		},
 		test{shards, "TestSettleAndClaimKeepsEachPayload"},
 	},
 	{
@@ -258,12 +294,20 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard that times out and goes first again",
-		overlay.Change{File: shards + "/claim.go", Old: `c.cursor.TimedOut(scan.shard)`, New: `c.cursor.TimedOut(scan.shard); c.planner.keepTurn(&claim.plan, claim.scans)`},
+		overlay.Change{
+			File: shards + "/claim.go",
+			Old:  `c.cursor.TimedOut(scan.shard)`,
+			New:  `c.cursor.TimedOut(scan.shard); c.planner.keepTurn(&claim.plan, claim.scans)`,
+		},
 		test{shards, "TestClaimsAfterTimeoutsSkipNoRow"},
 	},
 	{
 		"a shard that stays suspected while new events arrive",
-		overlay.Change{File: shards + "/poison/poison.go", Old: `cmp.Or(r.lastSuspect, b.SequencePosition)`, New: `cmp.Or(b.SequencePosition)`},
+		overlay.Change{
+			File: shards + "/poison/poison.go",
+			Old:  `cmp.Or(r.lastSuspect, b.SequencePosition)`,
+			New:  `cmp.Or(b.SequencePosition)`,
+		},
 		test{shards, "TestNewEventsDoNotProlongTheSuspicion"},
 	},
 	{

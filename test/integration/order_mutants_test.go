@@ -21,7 +21,7 @@ func TestMutantsOfTheOrderAreSeen(t *testing.T) {
 	const claim, due = "relay/outbox/rows/sql/claim_ordered.sql", "relay/outbox/rows/sql/shared_claimable.sql"
 	const publisher = "relay/publish/order.go"
 	for name, mutant := range map[string]overlay.Change{
-		"a claim that takes what is in flight":     {File: due, Old: "THEN o.{{.LeaseUntil}} ELSE", New: "THEN o.{{.NextAttemptAt}} ELSE"},
+		"a claim that takes what is in flight":     {File: due, Old: "THEN o.{{.LeaseTime}} ELSE", New: "THEN o.{{.DueTime}} ELSE"},
 		"a claim that leaves earlier rows of keys": {File: claim, Old: "<= (t.key, t.upto)", New: "= (t.key, t.upto)"},
 		"a publisher that holds nothing back":      {File: publisher, Old: "if !d.config.Ordered {", New: "if true {"},
 	} {
