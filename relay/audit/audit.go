@@ -1,6 +1,7 @@
-// Package audit tells whether a fleet publishes. It judges by a probe of the table, not by what
-// claims report, so it also notices a fleet that stops publishing without an error. Errors and
-// findings only explain why it has stopped (causes.go).
+// Package audit detects that a fleet has stopped publishing. It queries the outbox table
+// periodically (a probe) to see whether rows get published, so it also notices a fleet that stops
+// without an error. Errors and findings of the schema check only serve to explain why it has
+// stopped (causes.go).
 //
 // Each relay audits the whole table. The audit changes nothing: it stops no claim and restarts no
 // relay.
@@ -21,10 +22,11 @@ import (
 )
 
 const (
-	// A fleet that is not publishing is reported after patience, plus at most one probeEvery, plus the
-	// time that the probes take. With quick probes, that leaves the operator 20 s to show it in the
-	// status within the promised minute (guarantee I14). The wait between probes has no jitter: three
-	// short waits would not add up to patience, and the report would come a whole probe later.
+	// The table is probed every probeEvery, and a row that is stuck for patience means that the
+	// fleet is not publishing. Detection thus takes up to 40 s plus the probes' own time, which
+	// leaves the operator about 20 s to update the status within the promised minute (guarantee
+	// I14). probeEvery has no jitter: three shortened waits would fall short of patience, and delay
+	// the report by a whole probe.
 	probeEvery = 10 * time.Second
 	patience   = 30 * time.Second
 	// firstProbeAfter is the delay before the first probe. It lets a starting relay take its shards.
@@ -35,13 +37,15 @@ const (
 	takeoverTime = 3 * time.Second
 )
 
-// Auditor audits one table. Only Observe and WatchJournal may be called while it runs.
+// Auditor checks periodically that the rows of an outbox table are being published, and reports the
+// likely cause if they are not. Only Observe and WatchJournal may be called while it runs.
 type Auditor struct {
 	lease  time.Duration
 	log    *slog.Logger
 	causes causes
 
-	// snapshot is the latest successful probe. Before the first, seenAt is the start of the relay.
+	// snapshot is the result of the latest successful probe, and seenAt is its time. Until a probe
+	// succeeds, seenAt is the time at which Run began.
 	snapshot            event.QueueSnapshot
 	seenAt, firstSeenAt time.Time
 	oldestRows          oldestRows
@@ -54,7 +58,7 @@ func New(lease time.Duration, log *slog.Logger) *Auditor {
 	return &Auditor{lease: lease, log: log, verdict: report.Publishing{Code: problem.Unchecked}}
 }
 
-// Observe is the auditor's pipeline.Observer.
+// Observe records the pipeline's notices that may later explain why publishing has stopped.
 func (a *Auditor) Observe(notice pipeline.Notice) { a.causes.observe(notice) }
 
 // Run probes until ctx ends, and sends pipeline.Audited whenever the verdict changes.
@@ -192,11 +196,10 @@ func (h *oldestRows) update(now time.Time, snapshot event.QueueSnapshot, mayWait
 	h.waiting, h.readAt = next, now
 }
 
-// waitsFor says whether w has a good reason to wait, given a row that was served since the last
-// probe. The reason is a backlog that is draining, and there are two signs of one. Either the
-// served row was no retry and at least as old as w: claims in rows take the oldest rows first. Or
-// the served row had a long wait itself: claims by shard take the shards in turn, so a backlog
-// delays all of them. A newer row that overtakes w without waiting is no such sign.
+// waitsFor reports whether w is merely waiting in a backlog that moves, and is not stuck. served is
+// a row that has left the head of its queue since the last probe. It shows such a backlog if it was
+// ahead of w in line (no newer, and not a retry), or if it had a long wait itself, as happens when
+// busy shards take turns. A newer row that overtakes w without waiting shows nothing.
 func (w waiting) waitsFor(served waiting) bool {
 	wasAheadInLine := !served.IsRetry && served.Number <= w.Number
 	return served.isSlow || wasAheadInLine

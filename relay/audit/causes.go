@@ -17,14 +17,16 @@ type causes struct {
 	breakers   map[pipeline.Dependency]breaker
 	findings   []problem.Problem
 	hasClaimed bool
-	// unsettled is the cause of the last failed settle, until a settle succeeds. The rows of that
-	// settle stay in the table even after the circuit breaker is reset.
+	// unsettled is why the relay last failed to record a batch's outcomes in the table. Only a
+	// successful write of outcomes clears it, because the batch's rows still wait after the circuit
+	// breaker is reset.
 	unsettled problem.Problem
 	registry  problem.Problem
 	journal   journalLocks
-	// partitions tracks outages of partitions and topics in the form of a circuit breaker. With
-	// ExactlyOnce they can stop publishing, because a batch with an unknown outcome blocks all keys of
-	// its shards.
+	// partitions records whether a Kafka topic or partition is unavailable, or when that ended. It
+	// is not a real circuit breaker, and only reuses the type. With ExactlyOnce, one unavailable
+	// partition can stop publishing: a batch that Kafka has not acknowledged blocks the later
+	// events of its shards.
 	partitions breaker
 }
 
@@ -61,7 +63,7 @@ func (c *causes) observe(notice pipeline.Notice) {
 	switch n := notice.(type) {
 	case pipeline.BreakerTripped:
 		c.breakers[n.Dependency] = breaker{cause: n.Cause}
-	case pipeline.RegistryChanged: // The registry can hold up a repeat or a backlog without a tripped breaker.
+	case pipeline.RegistryChanged: // Events can wait for the registry without a tripped breaker.
 		c.registry = n.Cause()
 	case pipeline.BreakerReset:
 		c.breakers[n.Dependency] = breaker{cause: c.breakers[n.Dependency].cause, resetAt: time.Now()}
@@ -83,7 +85,7 @@ func (c *causes) observe(notice pipeline.Notice) {
 }
 
 // isOutage reports whether a topic refuses records because of an outage. A missing or forbidden
-// topic does not count, because no journal entry waits for it.
+// topic does not count, because it leaves no unfinished batch in the journal to block a shard.
 func isOutage(t pipeline.RefusingTopic) bool {
 	return t.Code != problem.TopicMissing && t.Code != problem.TopicForbidden
 }

@@ -18,8 +18,9 @@ const (
 	// suspectAfter is how long a row must have waited before a search for locks is worth the cost of
 	// reading pg_locks.
 	suspectAfter = 5 * time.Second
-	// lockPatience is how long a lock must last before it counts as a symptom. It leaves time for a
-	// sample of the backlog, a search and a probe, so that the lock is reported within 50 s.
+	// lockPatience is how long the journal must stay locked before the fleet counts as not
+	// publishing. With the waits for the next backlog sample, lock search and probe, a lock is
+	// reported within 50 s.
 	lockPatience = 15 * time.Second
 )
 
@@ -47,7 +48,8 @@ func (a *Auditor) WatchJournal(ctx context.Context, findLocks func(context.Conte
 	}
 }
 
-// journalLocks is what causes knows about locks on the journal.
+// journalLocks holds the result of the latest search for locks on the journal, and the facts that
+// decide whether to search again.
 type journalLocks struct {
 	// finding is nil if the latest search has found no lock. since is when the searches began to find
 	// one without interruption.
@@ -82,10 +84,10 @@ func (c *causes) setJournalLock(finding *schema.Finding) {
 	c.journal.finding = finding
 }
 
-// mayBeLocked says whether a search for locks is worthwhile. It is if rows may be waiting, or the
-// fleet is not publishing. It also is after a recent DatabaseFailed, the code of a lock timeout: a
-// lock on the whole journal also blocks the samples of the backlog, so they cannot show that rows
-// wait.
+// mayBeLocked reports whether there is a reason to search for locks: rows may be waiting, the fleet
+// is not publishing, or a statement has recently failed with DatabaseFailed, as after a lock
+// timeout. The last case is needed because a lock on the whole journal also blocks the backlog
+// query that would show waiting rows.
 func (c *causes) mayBeLocked() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,9 +100,9 @@ func (c *causes) mayBeLocked() bool {
 	return isDatabaseHealthy && rowsMayWait
 }
 
-// isJournalLocked says whether rows wait while the journal has been locked for lockPatience. The
-// audit treats that as a symptom by itself, because probes can miss it. A settle that hangs also
-// locks its rows, and a probe skips locked rows and the later rows of their keys.
+// isJournalLocked reports whether rows are waiting and the journal has been locked for
+// lockPatience. Probes of the table can miss this: a relay that hangs while it records outcomes
+// keeps its rows locked, and a probe skips locked rows and the later rows of their keys.
 func (c *causes) isJournalLocked() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -22,7 +22,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Options say what is compared and shown.
+// Options select the records to compare, and how much of their content the report shows.
 type Options struct {
 	// Topics are the topics to compare. By default, they are those that the settings and the rows
 	// name.
@@ -48,7 +48,8 @@ type comparison struct {
 	Config
 
 	configured encoder
-	// keys and values have an encoder for each encoding that the settings could name.
+	// keys and values hold an encoder for each possible encoding.key and encoding.value. If a
+	// record differs, they are tried to find a setting that would match it.
 	keys, values []encoder
 }
 
@@ -128,7 +129,7 @@ func (c *comparison) compareRecords(ctx context.Context, topic *Topic, records [
 		return fmt.Errorf("read the rows of topic %q: %w", topic.Name, err)
 	}
 	topic.Records += len(records)
-	for i, r := range slices.Backward(records) { // The first example of a difference is kept, and should be a new one.
+	for i, r := range slices.Backward(records) { // Newest first, so that the report's examples are recent.
 		switch e, hasRow := events[ids[i]]; {
 		case ids[i] == "":
 			topic.WithoutID++

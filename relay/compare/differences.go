@@ -85,7 +85,8 @@ func isSame(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == 
 
 const noEncodingMatches = "no encoding matches"
 
-// explain says what is known about two keys or values that differ, if anything. It quotes neither.
+// explain returns the likely reason why two keys or values differ, or "" if it finds none. The text
+// never includes their content.
 func (c *comparison) explain(theirs, ours []byte, matchingEncoding string) string {
 	theirID, isTheirsFramed := registry.FramedID(theirs)
 	ourID, isOursFramed := registry.FramedID(ours)

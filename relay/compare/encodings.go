@@ -60,8 +60,8 @@ func (c *comparison) openEncoders() (err error) {
 	return err
 }
 
-// matchingKey names the setting that gives the event this key, or is empty. For an integer, Plain
-// and JSON both do.
+// matchingKey returns the setting with which a relay would send exactly this key for the event,
+// such as "encoding.key: JSON", or "" if there is none. If several match, it returns the first.
 func (c *comparison) matchingKey(ctx context.Context, e event.Event, key []byte) string {
 	if key == nil { // Every encoding keeps NULL, so a match would say nothing.
 		return ""
@@ -74,7 +74,8 @@ func (c *comparison) matchingKey(ctx context.Context, e event.Event, key []byte)
 	return ""
 }
 
-// matchingValue names the setting that gives the event this value, or is empty.
+// matchingValue returns the setting with which a relay would send exactly this value for the event,
+// or "" if there is none.
 func (c *comparison) matchingValue(ctx context.Context, e event.Event, value []byte) string {
 	if value == nil {
 		return ""

@@ -8,7 +8,8 @@ import (
 
 // Report is the result of a comparison, and the JSON output of the command.
 type Report struct {
-	// Compared counts the records that have a row, and Different those of them that differ.
+	// Compared counts the Kafka records whose row was found in the table. Different counts those
+	// among them that a relay would send differently.
 	Compared  int `json:"compared"`
 	Different int `json:"different"`
 	// SameDocument counts the records that differ only in how the same JSON document is written.
@@ -50,10 +51,10 @@ type Difference struct {
 	// Header is the name of the header that differs, if Part is PartHeader.
 	Header string `json:"header,omitempty"`
 	Detail string `json:"detail"`
-	// SameDocument is set for a value that is the same JSON document in other bytes. Members that are
-	// null or an empty array count as absent.
+	// SameDocument is set if both values are the same JSON document, only formatted differently.
+	// Members that are null or an empty array count as absent.
 	SameDocument bool `json:"sameDocument,omitempty"`
-	// WouldMatch is a setting with which relays would send the topic's bytes.
+	// WouldMatch names a setting that would remove the difference, such as "encoding.key: JSON".
 	WouldMatch string  `json:"wouldMatch,omitempty"`
 	Records    int     `json:"records"`
 	Example    Example `json:"example"`

@@ -17,8 +17,9 @@ const (
 	timeHeader        = "ce_time"
 )
 
-// addCloudEvent adds the headers of binary mode that the event lacks. The CloudEvents SDK would
-// build and validate a whole event for these few headers, so only tests use it, as a consumer.
+// addCloudEvent adds the CloudEvents headers that the event lacks, such as ce_id and ce_type. If
+// the payload is already a whole CloudEvent, it sets only the content type. It does not use the
+// CloudEvents SDK, which would build and validate a whole event for these few headers.
 func addCloudEvent(e *event.Event, source, eventType string) *event.Outcome {
 	if contentType := structuredContentType(e); contentType != "" {
 		e.ContentType = contentType
@@ -27,7 +28,7 @@ func addCloudEvent(e *event.Event, source, eventType string) *event.Outcome {
 	}
 	if cmp.Or(string(e.HeaderValue("ce_type")), eventType) == "" {
 		if e.Payload == nil {
-			return nil // The tombstone stays a plain one, because SDKs refuse a record that has only some of the attributes.
+			return nil // Send the tombstone without attributes, because SDKs refuse an incomplete set.
 		}
 		return reject("the event has no CloudEvents type: the column or header of cloudEvents.typeFrom is missing or empty")
 	}
@@ -41,7 +42,7 @@ func addCloudEvent(e *event.Event, source, eventType string) *event.Outcome {
 		{"ce_source", source},
 		{"ce_type", eventType},
 		{timeHeader, createdAt},
-		{contentTypeHeader, e.ContentType}, // Preset Debezium sends none by itself.
+		{contentTypeHeader, e.ContentType}, // The Debezium preset would not send this header.
 	}
 	e.Headers = slices.Grow(e.Headers, len(attributes))
 	for _, a := range attributes {
@@ -88,8 +89,8 @@ func hasTimeColumn(s settings.Settings) bool {
 	})
 }
 
-// formatTimeHeaders turns PostgreSQL's text of a time in ce_time into RFC 3339. A time that RFC
-// 3339 cannot express counts as NULL.
+// formatTimeHeaders converts the ce_time header from PostgreSQL's time format to RFC 3339. It
+// removes the header if RFC 3339 cannot express the time, such as "infinity".
 func formatTimeHeaders(e *event.Event) {
 	for i, h := range slices.Backward(e.Headers) {
 		if !strings.EqualFold(h.Key, timeHeader) {

@@ -58,7 +58,7 @@ func (f *framer) convertValue(ctx context.Context, e *event.Event) *event.Outcom
 		return nil
 	}
 	if contentType := structuredContentType(e); contentType != "" && f.settings.CloudEvents != nil {
-		setHeader(e, contentTypeHeader, contentType) // The encoding replaces a content type from a column.
+		setHeader(e, contentTypeHeader, contentType) // Keep it, since e.ContentType may change below.
 	}
 	switch encoding := f.settings.Encoding.Value; encoding {
 	case settings.ValueJSONString, settings.ValueJSONStringWithSchema:

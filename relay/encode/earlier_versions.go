@@ -17,10 +17,10 @@ const recentFor = 2 * time.Second
 // schemaSource looks up a schema. The result must have been fetched at or after notBefore.
 type schemaSource func(key registry.Key, notBefore time.Time) (*registry.Schema, *registry.Failure)
 
-// mayBeOfEarlierVersion reports whether to try earlier schema versions, given the error from the
-// latest one. A payload with a wrong value is not tried, because an earlier version that lacks the
-// field might let it through. A repeated batch is always tried: its events were accepted once and
-// may be in the topic, so a refusal would leave them in doubt.
+// mayBeOfEarlierVersion reports whether to try earlier schema versions for a payload that the
+// latest one has rejected. Normally that is done only for unknown or missing fields, because an
+// invalid value might slip through a version that lacks its field. It is always done for a batch
+// that is being resent, whose events may already be in the topic.
 func (f *framer) mayBeOfEarlierVersion(misfit error) bool {
 	return f.isRepeat || registry.OnlyMembersDiffer(misfit)
 }

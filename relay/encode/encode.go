@@ -9,7 +9,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Encoder is the pipeline.Encoder of one worker.
+// Encoder converts the keys, payloads and headers of a batch to the configured format. It
+// implements pipeline.Encoder, and each worker has its own.
 type Encoder struct {
 	settings settings.Settings
 	columns  []settings.MappedColumn
@@ -39,17 +40,18 @@ func New(s settings.Settings, schemas *registry.Registry) *Encoder {
 	return &Encoder{settings: s, columns: s.TableMapping().EncoderColumns, registry: schemas, isNoted: map[string]bool{}}
 }
 
-// Encode implements pipeline.Encoder.
+// Encode returns a copy of the batch with encoded events. mayPublish is false if the batch is being
+// resent and one of its events must wait for the schema registry.
 func (enc *Encoder) Encode(ctx context.Context, b event.Batch, deadline *event.Deadline) (encoded event.Batch, mayPublish bool) {
 	enc.events = append(enc.events[:0], b.Events...)
 	enc.values = enc.encodeAll(ctx, deadline, b.IsRepeat())
 	b.Events = enc.events
-	mustWait := b.IsRepeat() && slices.ContainsFunc(b.Events, waitsForOutage) // A repeat must be complete (invariant 4).
+	mustWait := b.IsRepeat() && slices.ContainsFunc(b.Events, waitsForOutage) // A resent batch must be complete (invariant 4).
 	return b, !mustWait
 }
 
-// Release implements pipeline.Encoder. It reuses the values only if every event was published,
-// because after any other outcome an abandoned request may still read them.
+// Release ends the use of the last encoded batch. Its buffer is reused only if every event was
+// published, because otherwise an abandoned Kafka request may still be reading it.
 func (enc *Encoder) Release(outcomes []event.Outcome) {
 	clear(enc.events)
 	isUnpublished := func(o event.Outcome) bool { return o.Kind != event.Published }

@@ -19,7 +19,8 @@ const (
 	// readTime is the period in which a batch may start requests for schemas. After it, events that
 	// need another request are retried later, so that the rest can be published.
 	readTime = 2 * time.Second
-	// Events wait for a quarter of their age during an outage, within these bounds.
+	// During a registry outage, an event is retried after a quarter of its age, within these
+	// bounds.
 	minRetryAfter, maxRetryAfter = 2 * time.Second, 30 * time.Second
 )
 
@@ -30,7 +31,7 @@ type framer struct {
 
 	deadline *event.Deadline
 	began    time.Time
-	// isRepeat is set if the batch repeats an entry of the journal.
+	// isRepeat is set if the batch is being resent from the exactly-once journal.
 	isRepeat bool
 	// firstRead is when the batch first needed a schema that was not cached.
 	firstRead time.Time
@@ -100,8 +101,9 @@ func (f *framer) frame(ctx context.Context, e *event.Event, recordName string) *
 func (f *framer) frameUnlessFramed(ctx context.Context, e *event.Event, recordName string, id int) *event.Outcome {
 	framed := *e
 	refusal := f.encode(ctx, &framed, recordName)
-	// If the payload is valid unframed, only ids up to that of its subject's schema are looked up,
-	// which covers the earlier versions. Looking up higher ids would cost a request for each payload.
+	// Ask the registry whether the leading bytes are a real schema id. To avoid a request per
+	// payload, skip this if the payload is valid unframed Avro and the supposed id is above that of
+	// its subject's schema, and so is not that of an earlier version.
 	if ownID, _ := registry.FramedID(framed.Payload); refusal != nil || id <= ownID {
 		switch known := f.lookUpID(ctx, id); {
 		case known.failure == nil && known.schema.Frames(e.Payload) && refusal == nil:
@@ -143,7 +145,8 @@ func (f *framer) waitIfHidden(ctx context.Context, e *event.Event, recordName st
 			return wait(e, own.failure)
 		}
 	}
-	// The id may be that of another subject, so the retries leave time for a grant.
+	// The id may belong to another subject, which this login cannot read. Retrying the event gives
+	// an administrator time to grant access.
 	mayLackPermission := unknownID.IsForbidden || (unknownID.MayBeHidden && noSubject != nil)
 	if mayLackPermission {
 		return &event.Outcome{
@@ -210,9 +213,9 @@ func (f *framer) encode(ctx context.Context, e *event.Event, recordName string) 
 	return reject(fmt.Sprintf("the payload does not fit schema %d of subject %q: %v", found.schema.ID, found.key.Subject, err))
 }
 
-// leaveUnframed lets a CloudEvent in structured mode pass unchanged, because the SDKs cannot read
-// the wire format. The event needs no subject. It still waits if its subject cannot be read or
-// used, because that subject may demand encryption.
+// leaveUnframed lets a payload that is a whole CloudEvent pass unchanged, because CloudEvents SDKs
+// cannot read the registry's wire format. Its subject need not exist. If the subject is unreadable
+// or unusable, the event waits, because the subject may demand encryption.
 func (f *framer) leaveUnframed(ctx context.Context, e *event.Event, recordName string) *event.Outcome {
 	found, noSubject := f.lookUpSubject(ctx, e, recordName)
 	if noSubject != nil || found.schema != nil {

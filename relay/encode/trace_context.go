@@ -12,7 +12,8 @@ import (
 
 const traceParentHeader = "traceparent"
 
-// The limits are far above W3C's, which are 8 KiB and 64 members for baggage.
+// A trace context above these limits is ignored. They are far above W3C's limits for baggage, which
+// are 8 KiB and 64 members.
 const maxTraceContextBytes, maxTraceContextFields = 64 << 10, 256
 
 // addTraceContext adds the trace context from a column as headers, unless the event already has a
@@ -29,7 +30,7 @@ func addTraceContext(e *event.Event, column string) {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		// Only tracing headers are copied, and they never replace a header of the event.
+		// Copy only tracing headers, and only if the event's own header is missing or empty.
 		if fields[name] != "" && propagationHeader.MatchString(name) && len(e.HeaderValue(name)) == 0 {
 			setHeader(e, name, fields[name])
 		}
@@ -48,10 +49,10 @@ var (
 func parseTraceContext(text string) (fields map[string]string) {
 	var inner string
 	switch {
-	case strings.HasPrefix(text, `"`) && json.Unmarshal([]byte(text), &inner) == nil: // A JSON column has text as a string.
+	case strings.HasPrefix(text, `"`) && json.Unmarshal([]byte(text), &inner) == nil: // A JSON column wraps text in quotes.
 		return parseTraceContext(strings.TrimSpace(inner))
 	case strings.HasPrefix(text, "{"):
-		_ = json.Unmarshal([]byte(text), &fields) // It keeps the members that are strings.
+		_ = json.Unmarshal([]byte(text), &fields) // Values that are not strings are ignored.
 		return fields
 	case traceParent.MatchString(text):
 		return map[string]string{traceParentHeader: text}

@@ -140,8 +140,8 @@ func LogInterference(log *slog.Logger) func(changed, vanished int) {
 // maxIDBytesPerLine keeps a line below the 16 KiB at which container runtimes split it.
 const maxIDBytesPerLine = 4096
 
-// LogInDoubt names events that exactly-once delivery publishes again, although the broker may have
-// them. It logs every ID and has no rate limit, because only the log says which events to look for.
+// LogInDoubt logs the IDs of events that may be duplicated despite exactly-once delivery. It has no
+// rate limit, because the log is the only place where users can find these IDs.
 func LogInDoubt(log *slog.Logger, cause string, eventIDs []string) {
 	for rest := eventIDs; len(rest) > 0; {
 		count := idsInLine(rest)

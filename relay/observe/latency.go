@@ -26,8 +26,9 @@ func newLatencyHistogram() latencyHistogram {
 	})}
 }
 
-// add counts the events of b that the broker has just acknowledged. It adds a duration on the
-// relay's clock to one on the database's, so the two clocks need not agree.
+// add records the latency of the events that the broker has just acknowledged. The latency is the
+// event's age at the claim, by the database's clock, plus the time since then, by the relay's. So
+// the two clocks need not agree.
 //
 // An event without an age has no creation time, or one in the future. It is left out, because it
 // would look fast however long it has waited.

@@ -72,9 +72,9 @@ func logBatches(log *slog.Logger) pipeline.Observer {
 // each batch that a relay has in flight when it loses its claims, several times over.
 const staleLinesPerMinute = 20
 
-// logUnrecorded logs batches whose outcomes were not all recorded. It aggregates them, because they
-// recur while the application changes or deletes rows. A batch with stale rows gets its own line,
-// whose timestamp helps to explain duplicates.
+// logUnrecorded logs batches whose outcomes were not all written to the table. It aggregates them,
+// because they recur while the application changes or deletes rows. A batch that has lost its claim
+// on some rows (stale rows) gets its own line, whose timestamp helps to explain duplicates.
 func logUnrecorded(log *slog.Logger) pipeline.Observer {
 	write := func(counts []int) {
 		log.Warn("batch not fully recorded as sent",
@@ -252,8 +252,8 @@ func logRegistry(log *slog.Logger) pipeline.Observer {
 	}
 }
 
-// logRole logs when the relay becomes a spare or stops being one. It needs no lock, because it gets
-// its notices from one goroutine.
+// logRole logs when the relay becomes a spare (it stands by while another does all the work) or
+// stops being one. It needs no lock, because it gets its notices from one goroutine.
 func logRole(log *slog.Logger) pipeline.Observer {
 	wasSpare := false
 	return func(notice pipeline.Notice) {
@@ -270,8 +270,8 @@ func logRole(log *slog.Logger) pipeline.Observer {
 	}
 }
 
-// logExpiredClaims reports the takeover of claims in rows. It sums up repeats, because a lease that
-// is too short can expire with every batch.
+// logExpiredClaims logs that the relay has taken over rows whose lease had expired. It aggregates
+// the lines, because a lease that is too short can expire with every batch.
 func logExpiredClaims(log *slog.Logger) pipeline.Observer {
 	takeovers := &repeatedLine{write: func(counts []int) { log.Warn("expired claims taken over", "events", counts[0]) }}
 	return func(notice pipeline.Notice) {

@@ -128,7 +128,7 @@ func (m *Metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{Registry: m.registry})
 }
 
-// Observe is the metrics' pipeline.Observer.
+// Observe updates the metrics from a notice of the pipeline.
 func (m *Metrics) Observe(notice pipeline.Notice) {
 	switch n := notice.(type) {
 	case pipeline.Claimed:

@@ -14,7 +14,8 @@ import (
 // this time.
 const confirmRecoveryAfter = 15 * time.Second
 
-// Steady passes notices on, but withholds a recovery of the database that is not confirmed.
+// Steady returns an observer that forwards notices, but delays the notice that the database has
+// recovered until that is confirmed. This keeps the reported health from flapping.
 //
 // The health check does not make every write that a batch needs. If such a write keeps failing,
 // the circuit breaker resets after each check and trips with the next batch, ten times a second.

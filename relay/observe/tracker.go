@@ -44,12 +44,12 @@ type Tracker struct {
 		isSpare       bool
 		stopping      bool
 		minute        lastMinute
-		// busyUntil is the end of the last batch that was slow, or had rows behind it.
+		// busyUntil is when the last batch ended that was slow, or that left more rows waiting.
 		busyUntil time.Time
 	}
 }
 
-// health is a cause and the time at which it last changed.
+// health is the state of a dependency (OK or a problem), and the time at which that state began.
 type health struct {
 	cause problem.Problem
 	since time.Time
@@ -77,7 +77,7 @@ func NewTracker(r report.Report, batchSize int) *Tracker {
 	return t
 }
 
-// Observe is the tracker's pipeline.Observer.
+// Observe updates the state and the counts for the next report from a notice of the pipeline.
 func (t *Tracker) Observe(notice pipeline.Notice) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -174,16 +174,15 @@ func (t *Tracker) countsOf(notice pipeline.Notice) (c counts) {
 	return c
 }
 
-// slowBatch is the duration from which a batch can count as busy time although no rows waited
-// behind it.
+// slowBatch is how long a batch that empties the queue must take before it can count as busy time.
 const slowBatch = time.Second
 
 // busyWith returns the time that a batch adds to the relay's busy time. Time in which several
 // batches were in flight counts once.
 //
-// A batch that has emptied the queue does not count. Such batches are small, and a relay that keeps
-// up can fill its whole time with them at a tenth of its capacity. A slow one counts if it follows
-// a busy or slow one. Alone it only shows that the broker was slow for a moment.
+// A batch that empties the queue normally does not count, because a relay at a tenth of its
+// capacity can spend all its time on such small batches. It does count if it is slow and closely
+// follows another busy or slow batch. A single slow batch only shows a brief delay at the broker.
 func (t *Tracker) busyWith(n pipeline.Settled) (busy time.Duration, published int64) {
 	now, from := time.Now(), n.Batch.Started
 	isQuickLastBatch := !n.Batch.More && now.Sub(from) < slowBatch
@@ -201,8 +200,8 @@ func (t *Tracker) busyWith(n pipeline.Settled) (busy time.Duration, published in
 	return now.Sub(from), int64(n.Rows.Sent)
 }
 
-// setHealth records the state of a dependency. It reports the database's one circuit breaker as two
-// entries, database and schema.
+// setHealth records the state of a dependency. The database's circuit breaker also trips for
+// problems of the table's schema, which the report shows in a separate entry.
 func (t *Tracker) setHealth(d pipeline.Dependency, c problem.Problem) {
 	switch {
 	case d == pipeline.Broker:

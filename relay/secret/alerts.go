@@ -13,8 +13,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// TLSClient is the relay's side of a TLS connection. It explains a server's alerts, whose own words
-// do not say whose certificate is meant.
+// TLSClient describes the relay's client certificate, to explain a server's TLS alerts. An alert
+// such as "bad certificate" does not say whose certificate is meant.
 type TLSClient struct {
 	// certificate is nil if the relay has none.
 	certificate *x509.Certificate
@@ -44,7 +44,8 @@ type explainedError struct {
 
 func (e explainedError) Unwrap() error { return e.error }
 
-// DetailOf returns the detail of an error that this package has explained, or "".
+// DetailOf returns the identifier of a connection error's cause for the relay's report, such as
+// problem.DetailTLSAlert. It returns "" if this package has attached none.
 func DetailOf(err error) string {
 	explained, _ := errors.AsType[explainedError](err)
 	return explained.detail

@@ -209,8 +209,9 @@ func (k awsKeys) signForRDS(ctx context.Context, address, user string) (string, 
 	return token, nil
 }
 
-// signForMSK signs an OAUTHBEARER token for MSK: a presigned URL, which no request ever goes to.
-// AWS's own signer is not used, because it links the SDK's default chain.
+// signForMSK creates an OAUTHBEARER token for Amazon MSK. The token is a presigned URL, which the
+// relay never requests. AWS's MSK signer is not used, because it would link in the SDK's default
+// credential chain (see fetchFromAWS).
 func (k awsKeys) signForMSK(ctx context.Context) (string, error) {
 	address := "https://kafka." + k.region + ".amazonaws.com/?Action=kafka-cluster%3AConnect&X-Amz-Expires=900"
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, http.NoBody)

@@ -12,15 +12,15 @@ const (
 	// mustRenewAfter is the fraction of a value's lifetime after which get renews it before returning.
 	// Commands that never call renew rely on this.
 	mustRenewAfter = 0.8
-	// The wait between two requests doubles with each failure, within these bounds. The shorter one
-	// also follows a success, which prevents a loop of requests for short-lived values.
+	// The wait between two requests doubles with each failure, within these bounds. minBackoff also
+	// applies after a success, so that short-lived values cannot cause a tight loop of requests.
 	minBackoff, maxBackoff = time.Second, 30 * time.Second
 )
 
 // source describes where the values of a cache come from.
 type source[T any] struct {
-	// fetch makes one request. The time is zero for a value that does not expire. The error is a
-	// problem.
+	// fetch requests a new value. expires is zero if it never expires. An error is a
+	// *problem.Problem.
 	fetch func(context.Context) (value T, expires time.Time, err error)
 	// renewAfter is the share of a value's life after which renew replaces it.
 	renewAfter float64
@@ -64,7 +64,8 @@ func newCache[T any](s source[T]) *cache[T] {
 	return &cache[T]{source: s, lock: make(chan struct{}, 1)}
 }
 
-// get returns a value that has not expired, or a problem.
+// get returns a value that has not expired, and fetches one if needed. An error is a
+// *problem.Problem.
 func (c *cache[T]) get(ctx context.Context) (value T, err error) {
 	err = c.fetchIfDue(ctx, mustRenewAfter)
 	switch s := c.snapshot(); {
@@ -77,8 +78,8 @@ func (c *cache[T]) get(ctx context.Context) (value T, err error) {
 	}
 }
 
-// renew replaces the value early, so that no login has to wait. It reports a failure even while the
-// old value serves.
+// renew replaces the value before it expires, so that no login has to wait. It reports a failure
+// even if the old value is still valid.
 func (c *cache[T]) renew(ctx context.Context) error {
 	if err := c.fetchIfDue(ctx, c.renewAfter); err != nil {
 		return err
@@ -100,7 +101,7 @@ func (c *cache[T]) refused() {
 	}
 }
 
-// accepted ends a series of refusals.
+// accepted records that a server has accepted the value, which resets the count of refused logins.
 func (c *cache[T]) accepted() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

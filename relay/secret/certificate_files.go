@@ -138,8 +138,8 @@ func binaryFormat(content string) string {
 	return ""
 }
 
-// firstElements tell the ASN.1 structures apart: PKCS#12 begins with version 3, a key with version
-// 0 or 1, and a certificate with a long sequence.
+// firstElements identifies a binary file by the first element in its ASN.1 sequence: version 3 for
+// a PKCS#12 keystore, version 0 or 1 for a key, and another sequence for a certificate.
 var firstElements = map[string]string{
 	"\x02\x01\x03": problem.DetailKeystore,
 	"\x02\x01\x00": problem.DetailDERKey,

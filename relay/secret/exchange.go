@@ -15,7 +15,7 @@ import (
 )
 
 // tokenExchange trades the token of a pod's service account for an access token of Azure or Google.
-// Its errors are problems.
+// Its errors are of type *problem.Problem.
 //
 // The providers' SDKs are not used: an exchange is one or two plain requests, and their default
 // credentials ask the metadata server, which gives out the node's identity.
@@ -100,8 +100,8 @@ var googleErrors = []string{
 	"PERMISSION_DENIED", "NOT_FOUND", "UNAUTHENTICATED", "INVALID_ARGUMENT", "SERVICE_DISABLED", "IAM_PERMISSION_DENIED",
 }
 
-// errorCodes returns the known codes of a refusal. The description is left out, because it may
-// quote the pod's token.
+// errorCodes returns the known error codes in a provider's response, as text to append to a
+// message. The error's description is left out, because it may quote the pod's token.
 func errorCodes(body []byte) (text string) {
 	var oauth struct {
 		Error string `json:"error"`

@@ -18,9 +18,10 @@ type Reader struct {
 	errs    []error
 }
 
-// Read returns the content of a file, or "" if the path is empty or the file is missing. detail is
-// the file's name in reports. Read drops the final line break that editors and kubectl add. It
-// keeps spaces, because a password may begin or end with one.
+// Read returns the content of a file, or "" if the path is empty or the file is missing. detail
+// labels the file in errors and reports, such as problem.DetailPassword. Read drops the final line
+// break that editors and kubectl add. It keeps spaces, because a password may begin or end with
+// one.
 func (r *Reader) Read(detail, path string) string { return r.read(detail, path, TrimLineBreak) }
 
 func (r *Reader) read(detail, path string, trim func(string) string) string {

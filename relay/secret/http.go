@@ -22,7 +22,8 @@ const (
 	httpRetestAfter = 30 * time.Second
 )
 
-// HTTPConfig describes one service. TLS and Authentication may be nil.
+// HTTPConfig configures the client for a schema registry or trace collector. TLS and Authentication
+// may be nil.
 type HTTPConfig struct {
 	// Section is the path of the service's settings, such as "schemaRegistry", for error messages.
 	Section        string
@@ -31,7 +32,7 @@ type HTTPConfig struct {
 	Headers        []settings.HTTPHeader
 	// Timeout limits one request with its response.
 	Timeout time.Duration
-	// ReloadFailed is told why changed files are not used.
+	// ReloadFailed is called with the error when changed credential files are rejected.
 	ReloadFailed func(error)
 }
 
@@ -83,7 +84,7 @@ func HTTPProblem(err error) *problem.Problem {
 // test is due.
 func CheckHTTPCredentials(client *http.Client, sendRequest func()) error {
 	t := client.Transport.(*rotatingTransport)
-	found, _ := t.config.readFiles() // The request meets the same error.
+	found, _ := t.config.readFiles() // RoundTrip reads the files again, and handles the error.
 	if current, _, needsTest := t.rotation.compare(found, httpRetestAfter); needsTest && current.login != nil {
 		sendRequest()
 	}
@@ -106,8 +107,8 @@ func (t *rotatingTransport) RoundTrip(request *http.Request) (*http.Response, er
 	current, next, needsTest := t.rotation.compare(found, httpRetestAfter)
 	if !needsTest {
 		response, sendErr := current.login.send(request)
-		// A refused request is tried again only if the files hold other credentials than those just
-		// sent.
+		// After a 401 or 403, retry only if the credential files were readable (err is nil) and
+		// differ from the credentials just sent.
 		hasOtherCredentials := err == nil && found != current.files
 		if !hasOtherCredentials || !isRefusal(response) {
 			return response, sendErr
@@ -142,7 +143,8 @@ func (t *rotatingTransport) test(request *http.Request, next httpVersion, previo
 	}
 	next.login.transport.CloseIdleConnections()
 	response, err = previous.send(request)
-	// A login with few rights gets 403 for some requests, and is still better than one that gets 401.
+	// Keep the previous login if it gets 403 (valid, but not allowed this request) while the new
+	// one gets 401 (not valid at all).
 	previousIsBetter := isUnknownLogin && err == nil && response.StatusCode == http.StatusForbidden
 	if loginError(response, err) == nil || previousIsBetter {
 		t.reject(next, failure)
@@ -201,7 +203,7 @@ func (c HTTPConfig) readFiles() (found httpFiles, _ error) {
 	return found, r.Err()
 }
 
-// httpLogin is one version of the files, with its connections.
+// httpLogin holds one set of credentials, and the connection pool that uses them.
 type httpLogin struct {
 	files     httpFiles
 	transport stepTransport

@@ -15,9 +15,9 @@ const cloudTimeout = 5 * time.Second
 
 var errExpiredOnArrival = errors.New("the credentials have expired on arrival: check this machine's clock")
 
-// Identity logs in with the process's identity at a cloud provider. It keeps short-lived
-// credentials, which give each connection a token without a request. It is safe for concurrent use.
-// Renew and Refused do nothing for a nil Identity.
+// Identity provides logins through the process's identity at AWS, Azure or Google. It caches
+// short-lived credentials, so that a new connection needs no request to the provider. It is safe
+// for concurrent use. Renew and Refused do nothing for a nil Identity.
 type Identity struct{ cache *cache[CloudCredentials] }
 
 // Service is what an identity logs in to. Google's token for the database has a narrower scope than
@@ -65,13 +65,14 @@ func newIdentity(fetch func(context.Context) (CloudCredentials, error)) *Identit
 	})}
 }
 
-// Credentials returns credentials that have not expired, or a problem.
+// Credentials returns credentials that have not expired, and fetches them if needed. An error is a
+// *problem.Problem.
 func (i *Identity) Credentials(ctx context.Context) (CloudCredentials, error) {
 	return i.cache.get(ctx)
 }
 
-// Renew renews the credentials early; call it every few seconds. It reports a failure even while
-// the old ones serve.
+// Renew replaces the credentials before they expire; call it every few seconds. It reports a
+// failure even if the old ones are still valid.
 func (i *Identity) Renew(ctx context.Context) error {
 	if i == nil {
 		return nil
@@ -79,7 +80,8 @@ func (i *Identity) Renew(ctx context.Context) error {
 	return i.cache.renew(ctx)
 }
 
-// Refused says that a server has refused a token. The credentials may have been revoked.
+// Refused records that a server has refused a token. It schedules a renewal, because the
+// credentials may have been revoked.
 func (i *Identity) Refused() {
 	if i != nil {
 		i.cache.refused()

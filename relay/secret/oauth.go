@@ -43,7 +43,7 @@ func (r *Reader) ReadOAuth(c settings.OAuth) OAuthFiles {
 
 // OAuth fetches access tokens with client credentials, and shares each among all connections. It is
 // safe for concurrent use. Renew, Refused and Accepted do nothing for a nil OAuth. Its errors are
-// problems.
+// of type *problem.Problem.
 //
 // golang.org/x/oauth2 is not used, because its errors quote the endpoint's response, which may echo
 // the secret, and because it renews a token only when a login needs one.
@@ -78,8 +78,8 @@ func (o *OAuth) Token(ctx context.Context) (string, error) {
 	return o.cache.get(ctx)
 }
 
-// Renew renews the token early; call it every few seconds. It reports a failure even while the old
-// token serves.
+// Renew replaces the token before it expires; call it every few seconds. It reports a failure even
+// if the old token is still valid.
 func (o *OAuth) Renew(ctx context.Context) error {
 	if o == nil {
 		return nil
@@ -87,7 +87,8 @@ func (o *OAuth) Renew(ctx context.Context) error {
 	return o.cache.renew(ctx)
 }
 
-// Refused says that a server has refused the token. It may have been revoked.
+// Refused records that a server has refused the token. It schedules a renewal, because the token
+// may have been revoked.
 func (o *OAuth) Refused() {
 	if o != nil {
 		o.cache.refused()
@@ -202,7 +203,7 @@ func statusProblem(status int, body []byte) *problem.Problem {
 	return problem.WithCode(problem.AuthenticationFailed, errors.New(text), detail)
 }
 
-// withOAuthSetting adds to an endpoint's refusal the settings that it concerns.
+// withOAuthSetting extends an error of the token endpoint with a hint on which settings to check.
 func withOAuthSetting(p *problem.Problem) error {
 	switch {
 	case slices.Contains(p.Details, problem.DetailClientSecret):

@@ -33,13 +33,13 @@ func (r *Rotation[Files, Login]) InUse() *Login {
 	return r.current.login
 }
 
-// Reload calls test if found differs from the files in use, and adopts the login that passes. It
-// reports whether that login has replaced another. While a login works, files that have failed are
-// not tested again within retestAfter.
+// Reload switches to changed credential files if they work. It calls test if found differs from the
+// files in use, and reports whether the new login has replaced an earlier one. While the current
+// login works, rejected files are not tested again within retestAfter.
 //
-// test returns the login that it has tried, also with an error, or nil if it could not make one. It
-// gets that login back when the same files are tested again, so that a login can keep its token and
-// its backoff.
+// test builds a login from the files and tries it. It returns that login even if the try fails, or
+// nil if it could not build one. The next test of the same files receives the failed login, so that
+// it can reuse its token and backoff.
 func (r *Rotation[Files, Login]) Reload(
 	found Files, retestAfter time.Duration, test func(failed *Login) (*Login, error),
 ) (isReplaced bool, err error) {

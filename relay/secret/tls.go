@@ -23,9 +23,10 @@ func (r *Reader) ReadTLS(t settings.TLS) TLSFiles {
 	}
 }
 
-// Config parses the files. It verifies chain and host name unless the mode is Require or VerifyCA,
-// and leaves ServerName to the caller. The error is a problem. During a rotation, certificate and
-// key may briefly not match.
+// Config builds a TLS configuration from the files, and leaves ServerName to the caller. Mode
+// Require verifies nothing, VerifyCA only the certificate chain, and other modes also the host
+// name. An error is a *problem.Problem. It may be temporary, because certificate and key can
+// briefly mismatch during a rotation.
 func (f TLSFiles) Config(mode settings.TLSMode) (*tls.Config, error) {
 	config, err := trusting(problem.DetailCA, f.ca)
 	if err != nil {

@@ -18,10 +18,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// A relay that is to be killed runs in a child process, so that its memory and its connections
-// really end. The pipeline knows nothing of this. It calls its observer between the broker's answer
-// and the settle, and the child's observer passes the answer to the test and waits for a reply.
-// The test replies at once, or with SIGKILL. The two talk in JSON, on standard input and output.
+// This file runs a relay in a child process, so that killing it is a real crash. After Kafka has
+// acknowledged a batch, and before the relay records that in the database, the child's observer
+// tells the test and waits for a reply. The test either replies at once or sends SIGKILL. So the
+// pipeline needs no code for the test. The messages are JSON, on standard input and output.
 
 // assignment is the first message to the child process. It is sent through a pipe, which needs no
 // file system and hides the database URL.
@@ -48,8 +48,8 @@ const (
 	maxLife = 45 * time.Second
 )
 
-// startAndKill runs one relay in a child process and kills it. It succeeds if it has killed a relay
-// that was about to settle a batch.
+// startAndKill runs one relay in a child process and kills it. It succeeds if the relay was killed
+// after publishing a batch and before recording that in the database.
 func (t *test) startAndKill(ctx context.Context) error {
 	ctx, kill := context.WithTimeout(ctx, maxLife)
 	defer kill()
@@ -69,8 +69,8 @@ func (t *test) startAndKill(ctx context.Context) error {
 }
 
 // followRelay sends the child its settings, and records the batches that it publishes. After
-// warmLife it withholds a reply, which stops the child just before a settle, and returns true. It
-// returns false if the child ends first.
+// warmLife it withholds a reply and returns true, which leaves the child waiting with a batch that
+// is in Kafka but not recorded in the database. It returns false if the child ends first.
 func (t *test) followRelay(from *json.Decoder, to *json.Encoder) bool {
 	if to.Encode(assignment{t.settings, t.settings.Database.URL()}) != nil {
 		return false

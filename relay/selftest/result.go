@@ -33,8 +33,8 @@ type Result struct {
 	OutOfOrder int   `json:"outOfOrder"`
 	InDoubt    int64 `json:"inDoubt"`
 	Kills      int   `json:"kills"`
-	// Repeats are acknowledgements of events that the broker had acknowledged before.
-	// RepeatsDropped are those among them that have added no record.
+	// Repeats counts how often an acknowledged event was sent and acknowledged again.
+	// RepeatsDropped counts the repeats that the broker has deduplicated.
 	Repeats        int     `json:"repeats"`
 	RepeatsDropped int     `json:"repeatsDropped"`
 	Latency        Latency `json:"latency,omitzero"`
@@ -63,7 +63,7 @@ func (w *WakeUp) count(wasWoken bool) {
 	w.Woken = 2*w.WokenBatches > w.Batches
 }
 
-// history is what has happened in a test.
+// history records the writes, acknowledgements and kills of a self-test, to compare the topic with.
 type history struct {
 	// written lists the committed events. It is in the order of the commits, because there is one
 	// writer.

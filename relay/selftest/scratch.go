@@ -34,7 +34,8 @@ const (
 	patience = 20 * time.Second
 )
 
-// scratch is an outbox in a new schema, with the relays' own tables beside it.
+// scratch is the self-test's temporary outbox table, in a new schema with the relays' helper
+// tables.
 type scratch struct {
 	settings settings.Settings
 	table    outbox.Table
@@ -216,13 +217,13 @@ func (s *scratch) remove(ctx context.Context) error {
 	}
 }
 
-// writtenRow is a row of selftest_insert.sql.
+// writtenRow identifies an event that the test has inserted, as selftest_insert.sql returns it.
 type writtenRow struct {
 	ID  int64
 	Key string
 }
 
-// insert commits some events.
+// insert commits a few test events to the scratch outbox, and returns their ids and keys.
 func (s *scratch) insert(ctx context.Context) ([]writtenRow, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

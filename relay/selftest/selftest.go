@@ -1,9 +1,10 @@
 // Package selftest tries exactly-once delivery on a user's own database and brokers.
 //
-// It makes a scratch outbox (scratch.go) and keeps writing events to it. One relay after another
-// publishes them, and is killed between the broker's answer and the settle (process.go). So each
-// successor must repeat a batch, and the broker must drop that repeat. A drain publishes the rest,
-// and the topic is then compared with what was written and acknowledged (result.go).
+// It creates a temporary outbox (scratch.go) and keeps writing events to it. One relay after
+// another publishes them, and is killed after Kafka has acknowledged a batch but before the
+// database records that (process.go). So each successor must resend a batch, and the broker must
+// deduplicate it. A last relay publishes the rest, and the topic is then compared with the events
+// that were written and acknowledged (result.go).
 package selftest
 
 import (
@@ -80,7 +81,7 @@ func (t *test) run(ctx context.Context) (*Result, error) {
 	if err := t.writeEvents(ctx); err != nil {
 		return nil, err
 	}
-	// A first drain names the cause if relays cannot publish here at all.
+	// Publish once without kills, to get a clear error if relays cannot publish here at all.
 	if _, err := t.drain(ctx); err != nil {
 		return nil, err
 	}
@@ -141,7 +142,7 @@ func (t *test) writeAndKill(ctx context.Context) error {
 		err := t.startAndKill(killing)
 		if err == nil {
 			t.history.kills++
-		} else if killing.Err() == nil { // The drain names the cause of an outage.
+		} else if killing.Err() == nil { // If this is an outage, the final drain reports its cause.
 			t.Log.Warn("no further relay is killed", "error", err)
 			break
 		}
@@ -171,7 +172,7 @@ func (t *test) drain(ctx context.Context) (event.Backlog, error) {
 	switch reason := refusal.Load(); {
 	case err == nil:
 		return left, nil
-	case reason != nil: // The drain would refer to FAILED rows, which are about to be removed.
+	case reason != nil: // err points to FAILED rows, which are dropped with the scratch schema.
 		return left, fmt.Errorf("the broker refuses the events of the test: %s", *reason)
 	default:
 		return left, fmt.Errorf("publish the scratch outbox: %w", err)

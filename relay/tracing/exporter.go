@@ -51,8 +51,8 @@ type Config struct {
 	Instance string
 	// Topic is the default topic, for events without their own.
 	Topic string
-	// Counted gets the number of spans that the collector has accepted, and of those that are lost.
-	// Failed gets the causes.
+	// Counted is called with the numbers of exported and dropped spans. Failed is called with the
+	// error of a failed export or of rejected credential files.
 	Counted func(exported, dropped int)
 	Failed  func(error)
 	// Judged receives the collector's health: OK after each successful export, and a problem after a
@@ -91,8 +91,8 @@ func (e *Exporter) Run(ctx context.Context) {
 		} else if ctx.Err() == nil {
 			failures++
 			e.reportFailure(err, failures)
-			// The jitter of Sleep can shorten a wait by a tenth, which must not undercut the collector's
-			// demand.
+			// Add an eighth to the collector's Retry-After, because Sleep's jitter can shorten a
+			// wait by a tenth.
 			_ = job.Sleep(ctx, max(backoff, e.retryAfter+e.retryAfter/8)) // The loop sees that ctx has ended.
 			backoff = min(2*backoff, maxBackoff)
 		}

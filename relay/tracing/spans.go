@@ -24,8 +24,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// span is a span that waits for export. It has no reference to a payload or header, so a queue of
-// them is small.
+// span holds the data of one event's span until it is exported. It has no reference to a payload or
+// header, so the queue stays small.
 type span struct {
 	parent         trace.SpanContext
 	topic, eventID string

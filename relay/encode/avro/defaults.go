@@ -10,9 +10,9 @@ import (
 	"strconv"
 )
 
-// defaults encodes the defaults of a schema's fields, once all its types are defined. A default is
-// not written like a payload: it has the underlying type of a logical one, code points for bytes,
-// and no tags.
+// defaults encodes the default values of a schema's fields, once all its types are defined. The
+// payload encoder cannot do this, because a schema writes values differently: a date as a plain
+// number, bytes as one character each, and a union's value without the name of its branch.
 type defaults struct {
 	fields  []*field
 	pending map[*field]any

@@ -13,17 +13,18 @@ import (
 	"github.com/relayfleet/relayfleet/relay/limit"
 )
 
-// encoder holds the state of one encoding.
+// encoder holds the state for converting one JSON payload to Avro.
 type encoder struct {
 	*jsondoc.Document
 
 	out []byte
-	// members is a stack with one entry per field of each open record: the index of its value, or 0.
+	// members is a stack with an entry for each field of the records that are being encoded. The
+	// entry is the index of the field's value in the JSON document, or 0 if the field is absent.
 	members []int
 	// isInexact is set if the current branch of a union has rounded a number, cut a time, or read a
 	// string as NaN or an infinity.
 	isInexact bool
-	// ignoresMembers lets unknown and missing members of records pass, except within a union.
+	// ignoresMembers suppresses errors about unknown and missing fields, except within a union.
 	ignoresMembers bool
 	// stepsLeft and maxOut stop nested unions and repeated defaults from taking time and memory
 	// without bound.
@@ -39,7 +40,8 @@ const (
 	// maxSteps limits the work of encoding one payload to about two seconds. The largest payload needs
 	// half of that, unless its unions have many records to try.
 	maxSteps = 12_000_000
-	// cheapPerStep is how many fields, branches or items can be passed over in the time of one step.
+	// cheapPerStep is how many fields, branches or items count as one step if they are only scanned
+	// and not encoded.
 	cheapPerStep = 16
 	maxOutBytes  = 33 << 20
 )
@@ -86,9 +88,9 @@ func (s *Schema) AppendJSON(dst, text []byte, recordName string) ([]byte, error)
 	}
 }
 
-// preferWrongValue chooses the error to report: a wrong value if there is one, or else first. It
-// encodes the document again, because the first pass may have stopped at an unknown or missing
-// member before it reached the wrong value.
+// preferWrongValue chooses the error to report. The first pass may have stopped at an unknown or
+// missing field, so it encodes the document again and ignores such fields. It returns the error of
+// an invalid value if it finds one, and otherwise the original error.
 func (e *encoder) preferWrongValue(root *node, first *misfit) *misfit {
 	e.ignoresMembers = true
 	switch wrong := e.encode(root, 0); {

@@ -53,7 +53,7 @@ func appendInteger(out []byte, n *node, text []byte) ([]byte, *misfit) {
 	if n.isTimeOfDay() && (value < 0 || value >= int64(24*time.Hour/timeTypes[n.logicalType].unit)) {
 		return nil, refuse("is out of the range of " + n.logicalType)
 	}
-	if n.isTimestampIn1970(value) && bytes.IndexByte(text, '.') >= 0 { // Jackson and extract(epoch) write seconds in this way.
+	if n.isTimestampIn1970(value) && bytes.IndexByte(text, '.') >= 0 { // Jackson and extract(epoch) write seconds with a fraction.
 		return nil, refuse("has a decimal point and would be a time in 1970 as " + n.logicalType +
 			", so it may count seconds: write RFC 3339, or an integer")
 	}

@@ -93,7 +93,7 @@ func (e *encoder) encodeScalar(n *node, at int) (failure *misfit) {
 }
 
 func appendUUID(out []byte, n *node, text []byte) ([]byte, *misfit) {
-	const usualLength = 36 // The library takes other forms too, which consumers do not.
+	const usualLength = 36 // The library also parses other UUID formats, which consumers reject.
 	id, err := uuid.ParseBytes(text)
 	switch {
 	case err != nil || len(text) != usualLength:

@@ -3,9 +3,8 @@
 // every other change, with an error that names the field and never its value.
 // docs/reference/schemas.md lists the conversions.
 //
-// A library reads the JSON. The rest is ours, because Avro's libraries drop unknown fields, quote
-// values in errors, refuse schemas that registries accept, and build a whole value to check its
-// binary encoding.
+// The package uses no Avro library, because those drop unknown fields, quote values in errors,
+// refuse schemas that registries accept, and decode a whole value into memory just to validate it.
 package avro
 
 import "strings"

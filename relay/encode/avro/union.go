@@ -43,7 +43,8 @@ type unionChoice struct {
 	start, end int
 	distance   int
 	isInexact  bool
-	// fitting names the branches that are as exact as the best one.
+	// fitting names the branches that accept the value. Branches that lose precision are listed
+	// only if none fits exactly.
 	fitting []string
 	// failure is the error of the branch that got deepest into the value.
 	failure *misfit
@@ -97,9 +98,9 @@ func (n *node) isPlainString() bool { return n.kind == "string" && n.logicalType
 
 func (n *node) isBinary() bool { return n.kind == "bytes" || (n.kind == "fixed" && !n.isUUID()) }
 
-// distance ranks a branch of a union for a value. It is lowest for the type that a JSON value most
-// likely had in the application. The schema's order decides between equals. The value must just
-// have been encoded as n.
+// distance ranks how well the union branch n suits a JSON value; the lowest wins. For example, 5
+// prefers int to double, and "5" prefers string to long. In a tie, the earlier branch wins. Call it
+// right after encoding the value as n, because it reads e.isInexact.
 func (e *encoder) distance(n *node, at int) int {
 	const exact, cutFinely, cutCoarsely, near, far, farthest = 0, 1, 2, 3, 4, 5
 	isInteger := n.kind == "int" || n.kind == "long"

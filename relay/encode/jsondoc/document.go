@@ -41,7 +41,7 @@ const maxSmallValues = 1 << 17
 
 var (
 	documents = sync.Pool{New: func() any { return new(Document) }}
-	// large is held while a large document is open, so that the workers' indexes do not add up.
+	// large lets only one worker at a time open a large document, to limit memory use.
 	large sync.Mutex
 
 	errRepeatedName = errors.New("an object has two members of the same name")
@@ -77,7 +77,7 @@ func Parse(text []byte) (*Document, error) {
 	return nil, fmt.Errorf("it is not JSON in UTF-8, after byte %d", d.decoder.InputOffset())
 }
 
-// Release ends the use of the document.
+// Release frees the document's resources. The document must not be used afterwards.
 func (d *Document) Release() {
 	if d.isLarge {
 		*d = Document{}
@@ -150,7 +150,7 @@ func (d *Document) IsContainer(at int) bool {
 	return first == '{' || first == '['
 }
 
-// Next is the number of the value after this one and its content.
+// Next returns the index of the value that follows this one, skipping any values nested in it.
 func (d *Document) Next(at int) int {
 	if d.IsContainer(at) {
 		return int(d.values[at].end)
@@ -184,7 +184,7 @@ func (d *Document) Steps(at int) int {
 	return len(raw) / bytesPerStep
 }
 
-// Items yields each item of an array, or each name of an object.
+// Items yields the index of each item of an array, or of each member name of an object.
 func (d *Document) Items(at int) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		isObject := d.Kind(at) == '{'

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Number is exactly Digits times ten to the Exponent. The digits neither begin nor end with a zero,
-// so 0 has none.
+// Number is an exact decimal number, Digits * 10^Exponent. Digits has no leading or trailing zeros:
+// 1.50 has the Digits "15" and the Exponent -1, and zero has empty Digits.
 type Number struct {
 	IsNegative bool
 	Digits     string
@@ -33,8 +33,8 @@ func ParseNumber(text []byte) (n Number) {
 	return n
 }
 
-// Unscaled returns the number times ten to the scale, as the text of an integer. It is false if
-// that has a fraction.
+// Unscaled returns n * 10^scale as text: 1.5 at scale 2 gives "150". It returns false if the result
+// is not an integer.
 func (n Number) Unscaled(scale int) (string, bool) {
 	switch zeros := n.Exponent + scale; {
 	case n.Digits == "":

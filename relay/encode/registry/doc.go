@@ -5,13 +5,13 @@
 //
 //  1. A cached schema serves until the registry itself says that it is gone or replaced. No error
 //     of a connection, a login or a proxy removes it.
-//  2. While the registry is known to be down, Cached asks for no read, so events with a cached
-//     schema wait for nothing.
-//  3. Only the registry's own "not found", and a schema that cannot be compiled, are the fault of
-//     the events, and only for a subject that the settings do not name. Every other error is an
-//     outage. So is "not found" for a subject or a reference if the relay has a login or has found
-//     the subject before, because a registry may hide a subject from a login.
+//  2. While the registry is known to be down, Cached always returns a schema or a failure. So
+//     batches send no requests, and events with a cached schema are not delayed.
+//  3. A failed lookup normally counts as an outage: the event waits without using up an attempt.
+//     The event is blamed only if its schema is missing or unusable, and the settings do not name
+//     its subject. Even a missing subject or reference is an outage if the relay has a login or has
+//     found the subject before, because "not found" may then mean a missing permission.
 //  4. No error quotes a response or a payload.
-//  5. No payload is framed with a version that has rules for serializers, nor with one before it
-//     unless that is pinned (rules.go).
+//  5. Relays never encode with a schema version that has rules for serializers, such as encryption.
+//     They use a version older than that one only if the settings pin it (rules.go).
 package registry

@@ -109,8 +109,8 @@ func (r *Registry) fetch(ctx context.Context, key Key) (*Schema, error) {
 	schema := *compiled
 	schema.version = found.Version
 	hasEarlier := version == latest && found.Version > 1
-	// Earlier versions are ruled out if the schema has migration rules or the payloads are binary
-	// Avro.
+	// Payloads may fall back to an earlier version, unless the schema has migration rules or the
+	// payloads are binary Avro.
 	schema.AllowsEarlier = hasEarlier && !found.Rules.has(migrationRules) && r.config.AvroInput != settings.AvroFromBinary
 	return &schema, nil
 }

@@ -12,17 +12,19 @@ import (
 )
 
 const (
-	// A new version of a subject is used after refreshAfter, or as soon as a payload needs it.
+	// refreshAfter is the age at which a cached schema is fetched again, to pick up a new version.
+	// A payload that does not fit the cached schema causes an earlier fetch.
 	refreshAfter = time.Minute
 	// readsPerRefresh keeps a relay with many subjects within the request quotas of hosted registries.
 	readsPerRefresh = 25
-	// retryMargin is how late a retry may be before its subject counts as no longer used.
+	// retryMargin allows for late retries. A failing subject counts as no longer used once no event
+	// has asked for it for MaxBackoff plus this margin.
 	retryMargin = 45 * time.Second
 )
 
-// Check asks the registry whether it works, and reads the subjects that the settings name. It fails
-// only if no cached schema can serve, or before the first success. Config.Changed gets every
-// problem.
+// Check tests the registry, and fetches the subjects that the settings name. It reports any problem
+// to Config.Changed. It also returns the problem as an error if no check has succeeded yet, or if
+// no schema is cached.
 func (r *Registry) Check(ctx context.Context) error {
 	outage := r.probe(ctx)
 	if ctx.Err() != nil {
@@ -54,10 +56,11 @@ func (r *Registry) Check(ctx context.Context) error {
 
 // CheckCredentials returns the reason why changed credential files were rejected, or nil.
 func (r *Registry) CheckCredentials(ctx context.Context) error {
-	return secret.CheckHTTPCredentials(r.web, func() { _ = r.probe(ctx) }) // Check reports an outage.
+	return secret.CheckHTTPCredentials(r.web, func() { _ = r.probe(ctx) }) // Outages are left to Check.
 }
 
-// Refresh reads some of the subjects that are old or have failed; call it after Check.
+// Refresh fetches up to readsPerRefresh cache entries again that are stale or have failed, oldest
+// first. Call it after Check.
 func (r *Registry) Refresh(ctx context.Context) {
 	r.mu.Lock()
 	unusedFor := r.config.MaxBackoff + retryMargin

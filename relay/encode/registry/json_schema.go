@@ -23,8 +23,8 @@ const baseURL = "https://registry.invalid/schemas/"
 // because the library's compile time is cubic in it.
 var jsonSchemaLimits = limit.JSON{MiB: 8, Depth: 500}
 
-// jsonSchema is compiled by the library, and applied by json_schema_validation.go. It is safe for
-// concurrent use.
+// jsonSchema is a compiled JSON Schema. The jsonschema library compiles it, but our own code in
+// json_schema_validation.go validates payloads against it. It is safe for concurrent use.
 type jsonSchema struct {
 	references []reference
 	// declared are the names of properties in the schema. Other names in a payload are data, which no
@@ -38,8 +38,8 @@ type jsonSchema struct {
 	sets sync.Map
 }
 
-// anchor identifies a $dynamicAnchor in a schema resource. An empty name means its
-// $recursiveAnchor.
+// anchor identifies a possible target of a dynamic reference. name is its $dynamicAnchor, or empty
+// for a $recursiveAnchor. resource is the location of the enclosing schema (see resourceOf).
 type anchor struct{ resource, name string }
 
 func compileJSONSchema(text string, references []reference) (func(dst, payload []byte, _ string) ([]byte, error), error) {
@@ -119,8 +119,9 @@ func (s *jsonSchema) parse(text string) (any, error) {
 	return document, err
 }
 
-// prepare notes the declared properties, and makes each $ref that is a reference's name absolute.
-// Under an $id that is a URN, the library would resolve it to the schema itself.
+// prepare walks a parsed schema and collects its property names. It also rewrites each $ref to
+// another registry schema as an absolute URL: if the schema's $id is a URN, the library would
+// resolve a relative $ref to the schema itself.
 func (s *jsonSchema) prepare(value any) {
 	switch v := value.(type) {
 	case []any:

@@ -26,7 +26,8 @@ var (
 	}
 )
 
-// checkIdentity returns the keyword that the value violates, if that is type, const or enum.
+// checkIdentity checks the keywords type, const and enum. It returns the first that the value
+// violates, or "".
 func (v *validation) checkIdentity(s *jsonschema.Schema, at int) string {
 	switch {
 	case s.Types != nil && !v.hasType(*s.Types, at):
@@ -55,7 +56,8 @@ func (v *validation) isInteger(at int) bool {
 	return !bytes.ContainsAny(text, ".eE") || jsondoc.ParseNumber(text).Exponent >= 0
 }
 
-// checkContent checks the keywords of the value's type. It leaves out format, as serializers do.
+// checkContent checks the keywords that depend on the value's type, such as maxLength for a string.
+// It ignores the keyword "format", as serializers do.
 func (v *validation) checkContent(s *jsonschema.Schema, at int, seen evaluated) violation {
 	var keyword string
 	switch v.Kind(at) {
@@ -242,7 +244,8 @@ func (v *validation) checkObject(s *jsonschema.Schema, at int, seen evaluated) v
 	case isAbove(count, s.MaxProperties):
 		return v.violates("maxProperties", at)
 	}
-	// Scalars come first, so that a branch with another discriminator fails before it descends.
+	// Check scalar members first. A member such as "kind" often rules out a branch of oneOf, which
+	// saves validating the nested objects.
 	if f := v.checkMembers(s, at, seen, false); f.isFound() {
 		return f
 	}

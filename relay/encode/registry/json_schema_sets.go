@@ -10,8 +10,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/encode/jsondoc"
 )
 
-// keywordSets has the lists of one subschema as sets, so that the time of a check does not grow
-// with their length.
+// keywordSets holds the values of a subschema's required, const and enum keywords as sets, so that
+// a long list does not slow down validation.
 type keywordSets struct {
 	required       map[string]bool
 	constant, enum valueSet

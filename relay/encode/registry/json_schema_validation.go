@@ -79,9 +79,9 @@ func (s *jsonSchema) validate(payload []byte) error {
 	}
 }
 
-// preferWrongValue chooses the error to report: a wrong value if there is one, or else first. It
-// validates the document again, because the first pass may have stopped at an unknown or missing
-// member before it reached the wrong value.
+// preferWrongValue chooses the error to report. The first pass may have stopped at an unknown or
+// missing property, so it validates the document again and ignores such properties. It reports an
+// invalid value if it finds one, and otherwise the original violation.
 func (v *validation) preferWrongValue(first violation) error {
 	v.ignoresMembers = true
 	switch wrong := v.apply(v.schema.compiled, 0, nil); {
@@ -134,8 +134,9 @@ func (v *validation) apply(s *jsonschema.Schema, at int, outer evaluated) violat
 	return f
 }
 
-// try applies a subschema whose result decides something else, such as a branch of anyOf. Its
-// members always count, because they may be what tells the branches apart.
+// try tests whether a value matches a subschema that is allowed to fail, such as a branch of anyOf.
+// It turns ignoresMembers off for the test, because unknown or missing properties may be all that
+// tells the branches apart.
 func (v *validation) try(s *jsonschema.Schema, at int, outer evaluated) violation {
 	ignoredMembers := v.ignoresMembers
 	v.ignoresMembers = false
@@ -170,8 +171,8 @@ func (v *validation) applyKeywords(s *jsonschema.Schema, at int, seen evaluated)
 	return v.applyUnevaluated(s, at, seen)
 }
 
-// follow applies the target of a reference. It fails at a cycle of references that does not descend
-// into the value.
+// follow validates a value against the target of a reference. It reports a violation if that schema
+// is already being applied to the same value, which would recurse forever.
 func (v *validation) follow(target *jsonschema.Schema, at int, seen evaluated) violation {
 	for i := len(v.scopes) - 1; i >= 0 && v.scopes[i].at == at; i-- {
 		if v.scopes[i].schema == target || !v.spend(1) {
@@ -200,8 +201,9 @@ func (v *validation) followDynamic(s *jsonschema.Schema, at int, seen evaluated)
 	return v.follow(target, at, seen)
 }
 
-// outermost resolves a $dynamicRef or $recursiveRef. It searches the schemas that are being
-// applied, from the root inwards, and returns the first target with that name, or else otherwise.
+// outermost finds the target of a $dynamicRef or $recursiveRef. Several of the schemas being
+// applied may define a target with this name, and JSON Schema chooses the one closest to the root.
+// If none does, it returns its second argument.
 func (v *validation) outermost(name string, otherwise *jsonschema.Schema) *jsonschema.Schema {
 	const stepsPerLookup = 4
 	for _, entered := range v.scopes {
@@ -223,7 +225,7 @@ func (v *validation) applyLogic(s *jsonschema.Schema, at int, seen evaluated) vi
 		}
 	}
 	enough := 1
-	if seen != nil { // Every valid branch marks what it has evaluated.
+	if seen != nil { // The unevaluated* keywords need the results of all branches.
 		enough = len(s.AnyOf)
 	}
 	if valid, f := v.applyBranches(s.AnyOf, at, seen, enough); valid == 0 && f.isFound() {

@@ -174,7 +174,7 @@ func (f *protoFile) appendBody(dst, payload []byte, recordName string) ([]byte, 
 	if err := f.messages[index].check(payload); err != nil {
 		return nil, err
 	}
-	if index == 0 { // The path to the first message has a short form.
+	if index == 0 { // The wire format shortens the first message's index to one zero byte.
 		dst = append(dst, 0)
 	} else {
 		dst = binary.AppendVarint(binary.AppendVarint(dst, 1), int64(index))

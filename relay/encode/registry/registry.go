@@ -23,11 +23,11 @@ const (
 	maxFailures = 10_000
 )
 
-// Config configures a Registry. Topic, Encoding and the callbacks that say so are optional.
+// Config configures a Registry. Topic and Encoding are optional.
 type Config struct {
 	settings.SchemaRegistry
 
-	// Topic and Encoding are the fleet's settings of those names.
+	// Topic is the fleet's default topic, and Encoding says how it encodes keys and values.
 	Topic    string
 	Encoding settings.Encoding
 	// MaxBackoff is the longest time between two attempts of an event.
@@ -44,7 +44,7 @@ type Config struct {
 	// FoundUnpinned is called once for each subject that frames binary Avro without a pinned version.
 	// It may be nil, and must not call the Registry.
 	FoundUnpinned func(subject string)
-	// ReloadFailed is told why changed credential files are not used.
+	// ReloadFailed is called with the error when changed credential files are rejected.
 	ReloadFailed func(error)
 }
 
@@ -82,7 +82,7 @@ type Registry struct {
 	isReported bool
 }
 
-// entry is the result of the reads of one key.
+// entry is the cached state of one Key: its schema, and the outcome of the latest fetch.
 type entry struct {
 	// schema is nil unless the registry has given a usable one.
 	schema *Schema
@@ -121,16 +121,17 @@ func New(c Config) (*Registry, error) {
 type Failure struct {
 	*problem.Problem
 
-	// IsOutage is false if the events are at fault (invariant 3).
+	// IsOutage is set if the event is not to blame, and so waits without using up an attempt
+	// (invariant 3 in doc.go).
 	IsOutage bool
 	// IsForbidden is set if a registry that works has answered 403 for this one schema.
 	IsForbidden bool
-	// MayBeHidden is set if the registry has not found the schema or one of its references, and may
-	// say so for lack of a permission.
+	// MayBeHidden is set if the registry has answered "not found" for the schema or one of its
+	// references, but the real cause may be a missing permission.
 	MayBeHidden bool
 }
 
-// NoTime is the Failure of a read that its batch cannot wait for.
+// NoTime is the Failure for a batch that has run out of time to fetch schemas.
 var NoTime = &Failure{
 	Problem:  problem.WithCode(problem.Unreachable, errors.New("the batch has used up its time for reading schemas")),
 	IsOutage: true,
@@ -161,8 +162,10 @@ func (r *Registry) Cached(key Key, notBefore time.Time) (*Schema, *Failure) {
 		return nil, &Failure{Problem: r.outage, IsOutage: true}
 	case e != nil && e.hasFailureSince(notBefore):
 		isAbsent := e.problem.Code == problem.SubjectMissing || errors.Is(e.problem.Err, errNoReference)
+		// Some registries answer "not found" if the client lacks permission. Suspect that if the
+		// schema was found before, or if the relay uses a login.
 		mayBeHidden := isAbsent && (e.wasFound || r.config.HasLogin())
-		isHiddenSubject := mayBeHidden && key.Subject != "" // Any payload that begins with a zero can name an unknown id.
+		isHiddenSubject := mayBeHidden && key.Subject != "" // An unknown id, unlike a subject, may just be a bad payload.
 		if isHiddenSubject || keepsEventsBack(key, e.problem) {
 			e.refusedAt = time.Now()
 			r.reportWaitingEvents(e.problem)
@@ -182,13 +185,12 @@ func (e *entry) hasSchemaSince(notBefore time.Time) bool {
 	if e.schema == nil {
 		return false
 	}
-	// Without a time, any cached schema serves. With one, the last read must be a success since
-	// then.
 	return notBefore.IsZero() || (e.problem == nil && !e.readAt.Before(notBefore))
 }
 
-// hasFailureSince reports whether the entry has a failure that is recent enough to reuse. The
-// registry's verdict on a schema, unlike an outage, must be from a read at or after notBefore.
+// hasFailureSince reports whether the entry has a failure that is recent enough to reuse. A missing
+// or unusable schema can fail an event, so that result must also come from a read at or after
+// notBefore.
 func (e *entry) hasFailureSince(notBefore time.Time) bool {
 	if e.problem == nil || time.Since(e.failedAt) >= failureServesFor {
 		return false

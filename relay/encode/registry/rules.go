@@ -12,8 +12,8 @@ import (
 // field or the whole payload, which a relay would send in cleartext.
 var ErrRules = errors.New("it has rules for serializers, such as encryption, which relays cannot apply")
 
-// ruleSet has Confluent's lists of rules by their names. The library's type knows only two lists,
-// and drops the others.
+// ruleSet holds a schema's Confluent data contract rules by kind, such as "encodingRules". The
+// client library's type is not used, because it knows only two kinds and drops the others.
 type ruleSet map[string]json.RawMessage
 
 // migrationRules run only in consumers. encodingRules work on the encoded payload.
@@ -25,7 +25,7 @@ func (s ruleSet) has(list string) bool {
 		Disabled bool `json:"disabled"`
 	}
 	var rules []rule
-	_ = json.Unmarshal(s[list], &rules) // A member that is no list has no rules, and an item that is no rule counts as enabled.
+	_ = json.Unmarshal(s[list], &rules) // A value that is not an array has no rules. A malformed rule counts as enabled.
 	return slices.ContainsFunc(rules, func(r rule) bool { return !r.Disabled })
 }
 

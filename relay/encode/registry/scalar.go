@@ -70,7 +70,8 @@ func (s scalar) append(dst, content []byte, _ string) ([]byte, error) {
 	case s.kind == "int" || s.kind == "long":
 		n, err := strconv.ParseInt(string(content), 10, 64)
 		overflowsInt := s.kind == "int" && n != int64(int32(n)) //nolint:gosec // The conversion is the check.
-		// Two keys such as 7 and 007 must not become one, because relays keep no order between them.
+		// Only the canonical spelling is accepted. Otherwise "7" and "007" would become the same
+		// Kafka key, although relays order their events separately.
 		if err != nil || overflowsInt || strconv.FormatInt(n, 10) != string(content) {
 			return nil, errors.New("it is not an integer that fits Avro's " + s.kind)
 		}

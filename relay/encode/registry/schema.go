@@ -28,15 +28,16 @@ type Schema struct {
 	// appendBody appends the encoded payload, which follows the schema id in the wire format. Its
 	// error says why the payload does not fit.
 	appendBody func(dst, payload []byte, recordName string) ([]byte, error)
-	// binaryAvro is nil unless the schema is Avro, and payloads are encoded already.
+	// binaryAvro validates payloads that the application has already encoded as Avro. It is nil
+	// unless the schema is Avro and avroInput is Binary.
 	binaryAvro *avro.Schema
 }
 
 // FrameBytes is the length of the wire format's prefix: a zero, and the schema's id.
 const FrameBytes = 5
 
-// FramedID returns the id in a payload that begins like the wire format. JSON and Protobuf never
-// do, but Avro can.
+// FramedID returns the schema id of a payload that starts with the wire format's prefix: a zero
+// byte and an id. Plain JSON and Protobuf never start that way, but plain Avro can by chance.
 func FramedID(payload []byte) (id int, isFramed bool) {
 	id, _, err := new(sr.ConfluentHeader).DecodeID(payload)
 	return id, err == nil && id > 0
