@@ -21,12 +21,12 @@ import (
 // a distant server may need.
 const firstSearchTime, minConnectTimeout = 10 * time.Second, 1500 * time.Millisecond
 
-// route is the addresses of one connection attempt.
+// route holds the addresses that one connection attempt may try, and tracks which it has dialed.
 type route struct {
 	history address.History
 	// targets has the ways to connect to each address: two if sslmode allows a fallback.
 	targets map[string][]*pgconn.FallbackConfig
-	// hostOf has the URI's name for each address.
+	// hostOf maps each address to the host name in the URI that resolved to it.
 	hostOf map[string]string
 
 	// mu guards the fields below, because the driver also dials in the background, to cancel a

@@ -9,8 +9,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/secret"
 )
 
-// explainAlerts makes each connection explain the server's TLS alerts. It wraps the streams and not
-// the connection, because the driver needs the bare TLS connection for channel binding.
+// explainAlerts adds an explanation to errors that a TLS alert of the server causes, such as a
+// rejected client certificate. It wraps the reader and the writer, because the driver needs the
+// unwrapped TLS connection for channel binding.
 func (c Config) explainAlerts(parsed *pgx.ConnConfig, files secret.TLSFiles) {
 	client, build := files.Client("database.tls"), parsed.BuildFrontend
 	if c.URLDecidesTLS() {

@@ -71,8 +71,8 @@ func showsAnotherBackend(err *pgconn.PgError) bool {
 	return err.Code == noSuchStatement || err.Code == duplicateStatement || GuardReason(err) == changedBackend
 }
 
-// watchErrors refuses the pooler as soon as any error of the server shows a changed backend. It
-// hooks into the driver, so that it also sees the errors that a statement's caller ignores.
+// watchErrors marks the pooler as unusable as soon as a server error shows that a statement ran in
+// another backend. It hooks into the driver, so that it also sees errors that callers ignore.
 func watchErrors(config *pgconn.Config) {
 	keepsConnection := config.OnPgError
 	config.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
@@ -83,8 +83,8 @@ func watchErrors(config *pgconn.Config) {
 	}
 }
 
-// isUsable keeps the pool from handing out a connection to a refused pooler. The pool closes it and
-// tries a new one, which fails with the refusal unless the URI has changed.
+// isUsable keeps the pool from handing out a connection whose pooler was found to share backends
+// among clients. The pool then tries a new one, which fails too unless the URI has changed.
 func isUsable(_ context.Context, conn *pgx.Conn) (bool, error) {
 	b := backendOf(conn.PgConn())
 	return b == nil || !b.pooler.isRefused.Load(), nil
@@ -105,7 +105,7 @@ func sendGuarded(ctx context.Context, conn *pgx.Conn, statements *pgx.Batch) err
 	return b.pooler.explain(conn.SendBatch(ctx, guarded).Close())
 }
 
-// Session runs single statements. *pgx.Conn is one.
+// Session is the part of *pgx.Conn that runs single statements.
 type Session interface {
 	Querier
 	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row

@@ -31,9 +31,11 @@ type Config struct {
 	// MaxAnswerBytes limits one query result. Its default exceeds the default request limit of a Kafka
 	// broker.
 	MaxAnswerBytes int
-	// ByShard changes the advice about a pooler in transaction mode, which claims by shard cannot use.
+	// ByShard says that relays claim by shard. It only selects the advice in errors about a pooler
+	// in transaction mode, which such relays cannot use.
 	ByShard bool
-	// Log is told of silent addresses and refused connections. Unset, it is the default logger.
+	// Log receives messages about connection attempts that time out or are refused. It defaults to
+	// slog.Default().
 	Log *slog.Logger
 
 	// distance is the measured round-trip time to the database, shared by the connections of one
@@ -41,7 +43,8 @@ type Config struct {
 	distance *distance
 	// cloud provides the login tokens of a cloud identity. It is nil unless Identity is set.
 	cloud *secret.Identity
-	// relayID is in the advisory lock that marks each connection of one DB.
+	// relayID is a random number that identifies this relay's connections in pg_locks; see
+	// connectionLock.
 	relayID int32
 	// pooler is what is known about the pooler behind one URI. It is nil in DB.config:
 	// reloadCredentials sets it in the copy from which the connections to that URI are made.

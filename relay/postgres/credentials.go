@@ -65,7 +65,8 @@ func (db *DB) beforeConnect(ctx context.Context, connection *pgx.ConnConfig) err
 	return db.config.prepareAttempt(ctx, &connection.Config)
 }
 
-// prepareAttempt completes a copy of the configuration for one connection.
+// prepareAttempt sets the cloud login token, if any, and the order in which addresses are tried. It
+// modifies connection, so each attempt needs its own copy.
 func (c Config) prepareAttempt(ctx context.Context, connection *pgconn.Config) error {
 	if err := c.signLogin(ctx, connection); err != nil {
 		return err
@@ -126,7 +127,8 @@ func (c Config) readCredentials() (credentials, error) {
 	return found, secretProblem(files.Err())
 }
 
-// readFile reads the URI or one of its parts.
+// readFile reads the URI, the user name or the password from a file. It reports a failure as
+// CredentialsMissing.
 func readFile(detail, description, path string, trim func(string) string) (string, error) {
 	content, err := secret.ReadFile(path, trim)
 	if err != nil {

@@ -25,7 +25,8 @@ import (
 type DB struct {
 	config Config
 	pool   *pgxpool.Pool
-	// settingsSQL starts every transaction behind a pooler in transaction mode.
+	// settingsSQL applies the relay's timeouts and planner settings. Behind a pooler in transaction
+	// mode, it is sent at the start of every transaction.
 	settingsSQL string
 	turns       turns
 	latestError atomic.Pointer[pgconn.PgError]
@@ -86,10 +87,10 @@ func (db *DB) Close() { db.pool.Close() }
 // connection if the server refuses a new one.
 func (db *DB) Pool() *pgxpool.Pool { return db.pool }
 
-// StatementTimeout is Config.StatementTimeout.
+// StatementTimeout returns how long the server lets a statement run.
 func (db *DB) StatementTimeout() time.Duration { return db.config.StatementTimeout }
 
-// Pooling is Config.Pooling.
+// Pooling returns the configured pooler mode, Session or Transaction.
 func (db *DB) Pooling() settings.Pooling { return db.config.Pooling }
 
 // Connect opens a connection outside the pool, with the current credentials. The caller closes it.

@@ -199,8 +199,9 @@ func isNetwork(err error) bool {
 	return errors.As(err, &network) || pgconn.Timeout(err)
 }
 
-// classesWithoutData are the SQLSTATE classes whose details and hints speak of objects, settings
-// and sessions. Others quote rows, as "Failing row contains ..." does.
+// classesWithoutData are the SQLSTATE classes whose DETAIL and HINT are safe to log, because they
+// name only objects, settings and sessions. Other classes can quote row data, as in "Failing row
+// contains ...".
 var classesWithoutData = []string{"08", "0A", "25", "28", "3D", "3F", "40", "42", "53", "55", "57", "58"}
 
 // explainedError adds the server's detail and hint, which the driver's text omits.
@@ -252,8 +253,8 @@ type distance struct{ nanoseconds atomic.Int64 }
 
 func (d *distance) roundTrip() time.Duration { return time.Duration(d.nanoseconds.Load()) }
 
-// measure times the first response of a login. The driver asks for the reader just before it sends
-// the first request.
+// measure wraps a new connection's reader to record the time until the first response. That is the
+// round-trip time, because the driver sends its first request right after this call.
 func (d *distance) measure(responses io.Reader) io.Reader {
 	return &loginTimer{Reader: responses, distance: d, started: time.Now()}
 }
@@ -274,9 +275,9 @@ func (t *loginTimer) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Classify is like the package's function Classify, with what db knows added. It explains an error
-// that a pooler has caused by changing the backend, and tells a cloud identity when its login was
-// refused.
+// Classify extends the package's function Classify in two ways. It explains errors that a pooler
+// has caused by switching backends, and it reports a refused login to the cloud identity, so that
+// its credentials are renewed.
 func (db *DB) Classify(err error) *problem.Problem {
 	p := Classify(db.explainChangedBackend(err))
 	if p != nil && p.Code == problem.AuthenticationFailed {

@@ -22,7 +22,7 @@ import (
 type pooler struct {
 	uri     string
 	byShard bool
-	// wasUsed is set once a connection has passed the probe and has made its settings.
+	// wasUsed is set once a connection has passed the probe and applied its session settings.
 	wasUsed atomic.Bool
 	// isRefused is set once a connection has shared or changed its backend.
 	isRefused atomic.Bool
@@ -45,7 +45,8 @@ func (db *DB) poolerAt(uri string) *pooler {
 	return newest
 }
 
-// refuse records that backends are shared, and returns the refusal.
+// refuse records that the pooler shares backends among clients, and returns a PoolingMismatch
+// error.
 func (p *pooler) refuse() error {
 	p.isRefused.Store(true)
 	return p.refusal()
@@ -65,8 +66,8 @@ func (p *pooler) refusal() error {
 	return &problem.Problem{Code: problem.PoolingMismatch, Err: errors.New(text)}
 }
 
-// explain replaces the server's error for a changed backend with the refusal, which says what to
-// do.
+// explain turns a server error that shows a switch of backends into the PoolingMismatch error,
+// which tells the user what to do. It returns other errors unchanged.
 func (p *pooler) explain(err error) error {
 	if server, ok := errors.AsType[*pgconn.PgError](err); ok && showsAnotherBackend(server) {
 		return cmp.Or(p.refusal(), err)

@@ -26,7 +26,7 @@ type Read struct {
 	Args []any
 }
 
-// NewRead returns a Read.
+// NewRead pairs a query with its arguments, without running it.
 func NewRead(sql string, args ...any) Read { return Read{sql, args} }
 
 // From runs the query.
@@ -51,9 +51,9 @@ func (db *DB) Reader(conn *pgx.Conn, first ...Read) *Reader {
 	return &Reader{db: db, conn: conn, first: first, ahead: map[string]*pgconn.Result{}}
 }
 
-// ReadAhead runs queries in order, in one round trip, and keeps their results for Query. If the
-// server refuses a query for its text or its values, that one and the later ones are left to Query,
-// whose caller knows what the error means.
+// ReadAhead runs queries in order, in one round trip, and caches their results for Query. An error
+// in a query itself, such as a missing table or privilege, is not returned. That query and the
+// later ones stay uncached, so the error reaches the caller of Query, who can interpret it.
 func (r *Reader) ReadAhead(ctx context.Context, reads ...Read) error {
 	results, err := r.send(ctx, reads)
 	for i, result := range results {
@@ -165,7 +165,7 @@ func readAll(ctx context.Context, conn *pgconn.PgConn, response *pgconn.MultiRes
 type storedRows struct {
 	conn   *pgx.Conn
 	result *pgconn.Result
-	// read counts the rows up to the current one.
+	// read is the number of the current row, starting at 1.
 	read int
 }
 

@@ -44,8 +44,9 @@ func (r *refusal) isAboutLogin() bool {
 	return !r.cause.Overload && r.cause.Code != problem.Unreachable
 }
 
-// RecentRefusal returns why the pool's last attempt to add a connection has failed, or nil if that
-// attempt has worked or is long ago. It opens no connection. Refresh reports a refused login.
+// RecentRefusal returns why the pool's last attempt to add a connection failed, without connecting.
+// It returns nil if that attempt succeeded or was long ago, and also for a refused login, which
+// Refresh reports.
 func (db *DB) RecentRefusal() *problem.Problem {
 	if last := db.refusal.Load(); last.isRecent() && !last.isAboutLogin() {
 		return last.cause
@@ -90,7 +91,7 @@ func (db *DB) acquireOrShare(ctx context.Context) (*pgxpool.Conn, error) {
 		case errors.Is(err, errNoneIdle):
 			select {
 			case <-released:
-			case <-time.After(busyWait): // Not every user of the pool takes a turn.
+			case <-time.After(busyWait): // Callers that bypass DB.Acquire do not signal a release.
 			}
 		case err == nil, released != nil, ctx.Err() != nil: // The server has refused nothing.
 			return conn, err

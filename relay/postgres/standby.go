@@ -36,8 +36,8 @@ type Standbys struct {
 	Wanted string
 	// Connected are the application names of the WAL senders. A name that the role cannot see is nil.
 	Connected []*string
-	// Waiting are the process ids of commits that have waited for long. WaitingRelays are those that
-	// relays have sent.
+	// Waiting are the process ids of commits that have waited longer than standbyPatience.
+	// WaitingRelays are those among them that relays have sent.
 	Waiting, WaitingRelays []int32
 }
 
@@ -45,7 +45,7 @@ type Standbys struct {
 const StandbyAdvice = "bring the standby back, or remove it from synchronous_standby_names; " +
 	"do not cancel the waiting sessions, whose commits would then count although no standby has them"
 
-// StandbysRead is the query of ReadStandbys.
+// StandbysRead returns the query that ReadStandbys runs, so that a caller can prefetch it.
 func StandbysRead() Read {
 	return NewRead(templates.Render("standby_waits", nil), pgx.StrictNamedArgs{"patience_ms": standbyPatience.Milliseconds()})
 }
@@ -60,7 +60,8 @@ func ReadStandbys(ctx context.Context, q Querier) (Standbys, error) {
 	return pgx.CollectExactlyOneRow(result, pgx.RowToStructByName[Standbys])
 }
 
-// AreMissing says whether a synchronous commit waits, or would wait.
+// AreMissing says whether a synchronous standby is missing: commits already wait for one, or too
+// few are connected.
 func (s Standbys) AreMissing() bool { return len(s.Waiting) > 0 || s.tooFewAreConnected() }
 
 // These patterns parse synchronous_standby_names: a list of names, either alone or as in FIRST 2
@@ -95,7 +96,8 @@ func listsStandby(names []string, standby string) bool {
 	})
 }
 
-// Describe says what is missing, and which sessions wait.
+// Describe returns a message that says whether the standby is disconnected or does not confirm
+// commits, and which sessions wait for it.
 func (s Standbys) Describe() string {
 	text := "commits wait for a synchronous standby that does not confirm them"
 	if s.tooFewAreConnected() {
@@ -108,7 +110,7 @@ func (s Standbys) Describe() string {
 	return text + ")"
 }
 
-// Details name the waiting sessions of relays for a report.
+// Details returns the process ids of the waiting relay sessions, formatted for Problem.Details.
 func (s Standbys) Details() (details []string) {
 	for _, pid := range s.WaitingRelays[:min(len(s.WaitingRelays), problem.MaxSessions)] {
 		details = append(details, problem.SessionDetail(pid, ""))
@@ -134,8 +136,8 @@ func standbyProblem(standbys Standbys, cause error) error {
 	return &problem.Problem{Code: problem.StandbyMissing, Details: standbys.Details(), Err: standbyError{standbys, cause}}
 }
 
-// explainUnanswered asks on another connection why a transaction has had no answer. Without a
-// waiting commit it returns err.
+// explainUnanswered checks, on another connection, why a transaction got no response. It returns
+// StandbyMissing if a relay's commit waits for a standby, and otherwise err.
 func (db *DB) explainUnanswered(ctx context.Context, err error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), standbyTimeout)
 	defer cancel()

@@ -32,8 +32,8 @@ func ParseTemplates(folders ...fs.FS) Templates {
 	})}
 }
 
-// Render returns the text to send. It starts at the tag, because pg_stat_activity keeps only 1,024
-// bytes.
+// Render returns the SQL of the named file, ready to send. It drops the file's leading comment
+// lines, because pg_stat_activity shows only the first 1,024 bytes of a statement.
 func (t Templates) Render(name string, data any) string {
 	sql := t.Statement(name, data).SQL
 	for strings.HasPrefix(sql, "--") {

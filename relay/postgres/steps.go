@@ -16,11 +16,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// This file finds the step at which a connection attempt has failed. An attempt can fail in several
-// ways, one for each address and for a fallback without TLS, and the one that got furthest counts.
-// The driver marks most steps only in its text, which tests pin.
+// This file finds the step at which a connection attempt has failed, such as DNS, TCP, TLS or the
+// login. If several addresses or TLS modes were tried, the try that got furthest counts. Most steps
+// show only in the driver's error text, so tests check that wording.
 
-// connectionProblem explains the error of a connection attempt. It returns nil if it knows no step.
+// connectionProblem explains why a connection attempt failed, or returns nil if it cannot tell.
 func connectionProblem(err error) *problem.Problem {
 	code := code(err)
 	if step := failedStep(code, err); step != "" {
@@ -36,7 +36,8 @@ func connectionProblem(err error) *problem.Problem {
 	return nil
 }
 
-// failedStep returns the detail for the error of a connection attempt, or "" if it shows no step.
+// failedStep names the step at which a connection attempt failed, such as problem.DetailDNS. It
+// returns "" if the error does not show that.
 func failedStep(code problem.Code, err error) string {
 	switch {
 	case mentions(err, "AfterConnect error"), errors.Is(err, context.Canceled): // The login has worked, or was given up.
@@ -113,8 +114,8 @@ func loginStep(err error) string {
 	return ""
 }
 
-// isTooOld says whether the server lacks the newest of the settings that every session needs. The
-// version is not compared, so that every server that has them keeps working.
+// isTooOld says whether the server does not know idle_session_timeout (PostgreSQL 14), the newest
+// setting that relays need. Unlike a version check, this accepts any server that has the setting.
 func isTooOld(err error) bool {
 	const undefinedObject = "42704"
 	return hasState(err, undefinedObject) && mentions(err, "idle_session_timeout")
@@ -133,8 +134,8 @@ func mentions(err error, texts ...string) bool {
 // whereas errors.As finds only the first.
 func hasState(err error, state string) bool { return mentions(err, "(SQLSTATE "+state+")") }
 
-// settingNames turns the names in a condition's message into ones that also fit a relay without an
-// operator.
+// settingNames adapts the operator's status messages for a relay's log. They name fields of the
+// OutboxRelay, whereas a relay may also be configured by a settings file or flags.
 var settingNames = strings.NewReplacer(
 	"{uri}", "the connection URI or the database settings",
 	"spec.database.tls.caFrom", "database.tls.caFrom, in caFile of a settings file, or in sslrootcert of --database-url",
@@ -144,7 +145,8 @@ var settingNames = strings.NewReplacer(
 	", which the relays log", "",
 )
 
-// stepProblem returns the problem with the given detail, explained as in the operator's condition.
+// stepProblem returns the Problem for a failed connection step. It appends to err the explanation
+// that the operator shows for that step in the fleet's status.
 func stepProblem(code problem.Code, detail string, err error) *problem.Problem {
 	for _, variant := range problem.Database.Row(code).Variants {
 		if variant.Detail == detail {

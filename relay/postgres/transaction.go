@@ -53,8 +53,8 @@ func (db *DB) sendTransaction(ctx context.Context, conn *pgxpool.Conn, statement
 	return err
 }
 
-// AsynchronousBatch starts a transaction whose loss in a crash does no harm. Its commit does not
-// wait for a standby.
+// AsynchronousBatch returns a batch whose commit does not wait for the disk or a standby. Use it
+// only for writes that may be lost in a server crash.
 func AsynchronousBatch() *pgx.Batch {
 	batch := &pgx.Batch{}
 	batch.Queue(asynchronousSQL)
@@ -107,7 +107,7 @@ func IsLockTimeout(err error) bool {
 // cancelGuard withholds the cancel requests of one connection. pgx has no option for that, but it
 // dials a new connection for each cancel request, and the guard makes that dial fail.
 type cancelGuard struct {
-	// socket is that of the session. It is set once the login has succeeded.
+	// socket is the session's network connection. It is set once the login has succeeded.
 	socket    net.Conn
 	mayCommit atomic.Bool
 }

@@ -112,9 +112,9 @@ func (c Config) readURI(uri string) (*pgx.ConnConfig, settings.TLSMode, error) {
 	return parsed, mode, nil
 }
 
-// splitURI separates the query as libpq does. It refuses a URI in which part of the password
-// could be read as something printable: an unencoded @ or slash leaves an @ after the user
-// part, and an @ in a password parameter can end the user part.
+// splitURI splits a URI into its base and its query parameters, as libpq does. It refuses an @
+// after the user part, as in "user:p@ss@host". Part of a password could otherwise be parsed as a
+// host or database name, and appear in error messages.
 func splitURI(uri string) (base string, parameters []parameter, err error) {
 	scheme, rest, _ := strings.Cut(uri, "://")
 	// The user part ends at an @ before the first slash, as in "user:secret@host/db". In

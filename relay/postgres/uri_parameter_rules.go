@@ -21,7 +21,7 @@ type parameter struct {
 
 func (p parameter) isSecret() bool { return p.name == "password" || p.name == "sslpassword" }
 
-// asLibpq translates the parameter ssl of asyncpg, which holds an sslmode.
+// asLibpq translates asyncpg's spelling, such as ssl=require, to libpq's sslmode=require.
 func (p parameter) asLibpq() parameter {
 	if p.name == "ssl" && sslModes[p.value] != "" {
 		p.name, p.raw = "sslmode", "sslmode="+p.value

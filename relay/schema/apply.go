@@ -62,8 +62,8 @@ func AdminConfig(c postgres.Config, uriFile string) postgres.Config {
 	return c
 }
 
-// plan runs all rules and collects their fixes. A table that would not work afterwards gets no
-// statement.
+// plan runs all rules and collects the statements that fix their findings. The plan is empty if
+// there is a blocking finding that only the user can fix.
 func (c *Checker) plan(ctx context.Context, changes Changes) (Report, ddl.Plan, error) {
 	var plan ddl.Plan
 	found, err := c.run(ctx, facts.Caller{IsOwner: true, PrefersOwnSchema: changes.OwnSchema}, func(ctx context.Context, r *run) {
@@ -86,8 +86,8 @@ func (c *Checker) plan(ctx context.Context, changes Changes) (Report, ddl.Plan, 
 	return found, plan, err
 }
 
-// dropAdditiveStatements leaves only the statements that the user must run, so that a refusal does
-// not read as if Apply had run some.
+// dropAdditiveStatements removes from the findings the statements that Apply would have run. When
+// Apply refuses to change a table, its report then shows only the SQL that the user must run.
 func dropAdditiveStatements(findings []Finding) {
 	for i, f := range findings {
 		if f.IsAdditive() || f.Code == problem.ColumnsMissing {
@@ -157,7 +157,7 @@ func (p *planner) planFixes(ctx context.Context) error {
 			return err
 		}
 		fixes = append(first, fixes...)
-	case p.changes.ExistingRows != "": // The same command must not skip rows when it runs again.
+	case p.changes.ExistingRows != "": // Record the choice, or a rerun would skip rows inserted since.
 		fixes = append(fixes, ddl.RecordAdoption(p.facts, p.changes.ExistingRows))
 	}
 	p.Statements = ddl.Distinct(fixes)
@@ -167,9 +167,9 @@ func (p *planner) planFixes(ctx context.Context) error {
 	return nil
 }
 
-// planExistingRows says what becomes of the rows of a table that relays have not served by shard,
-// and returns the statements that carry out and record the user's choice. They precede the fixes,
-// which can take long: a row that is inserted meanwhile is not skipped.
+// planExistingRows handles --existing-rows for a table that is new to claims by shard. It notes
+// which rows relays will publish, and returns the statements that carry out and record the user's
+// choice. These run before the fixes, so that rows inserted during a slow fix are not skipped.
 func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string, error) {
 	f, choice := p.facts, p.changes.ExistingRows
 	isDecided, err := p.areRowsDecided(ctx)
@@ -193,8 +193,9 @@ func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string
 	if err := p.noteRows(ctx, choice); err != nil {
 		return nil, err
 	}
-	// An unmapped column could mark rows as published. The first apply that changes such a table
-	// records that it has checked them.
+	// A previous publisher may have marked its published rows in a column that is not mapped. The
+	// rule History has looked for such a column and found none. The first apply that changes the
+	// table records this result, so that later checks need stronger evidence to block relays.
 	needsCheckRecorded := hasFixes && f.Adoption.State == "" && len(f.UnmappedColumns()) > 0
 	if choice == "" && !needsCheckRecorded {
 		return nil, nil
@@ -254,7 +255,8 @@ func (p *planner) planGrants(ctx context.Context) error {
 	}
 	p.Statements = append(p.Statements, ddl.Grants(p.facts.Outbox, role, layout))
 	for _, n := range p.facts.Numbers { // Without the grant, relays may not notice that the numbers run out.
-		// This covers readable sequences of at most 32 bits, other than the table's main sequence.
+		// Grant only sequences that can run out (at most 32 bits) and that this session may read.
+		// ddl.Grants has already covered the sequence that orders events.
 		if n.IsNarrow() && n.Sequence.Readable && n.Sequence.Name != layout.Sequence.Name {
 			p.Statements = append(p.Statements, ddl.GrantSequence(p.facts.Table, n.Sequence, role))
 		}
@@ -266,8 +268,9 @@ func (p *planner) planGrants(ctx context.Context) error {
 	return err
 }
 
-// planDestinations adds the table of destinations and its grant to the plan. It does so for every
-// fleet, because the owner's settings need not say whether the fleet protects its destination.
+// planDestinations plans the table that records where each outbox is published to, and the grant on
+// it. It does so even without destination protection, because the fleet may enable that in settings
+// that schema apply does not see.
 func (p *planner) planDestinations() {
 	table, role := p.facts.Destinations, p.changes.Role
 	if !table.Exists && !table.MayCreate {

@@ -11,8 +11,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
-// findPublications notes the publications that include what the plan adds, because a subscriber
-// stops at the first row of a table or column that it lacks. A failed lookup is only a note.
+// findPublications finds the logical replication publications that will include the plan's new
+// tables or columns. The user is warned, because a subscriber that lacks these stops replicating.
+// If the lookup fails, the plan gets a note instead of an error.
 func (p *planner) findPublications(ctx context.Context) {
 	created := p.newTables()
 	if len(created)+len(p.altered) == 0 {

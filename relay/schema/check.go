@@ -18,8 +18,8 @@ import (
 // checkTimeout limits one run of all checks.
 const checkTimeout = 30 * time.Second
 
-// oldSnapshotAge is the age at which a snapshot is reported. An old snapshot makes the table and
-// its indexes grow, although the low watermark keeps claims fast.
+// oldSnapshotAge is the age at which the check warns of a transaction snapshot. An old snapshot
+// keeps VACUUM from removing dead rows, so the table and its indexes grow.
 var oldSnapshotAge = rules.SnapshotAge{Transactions: 100_000, Seconds: 300}
 
 // Checker checks one table. It remembers some results of each check, because later checks depend on
@@ -73,8 +73,9 @@ func New(db *postgres.DB, table outbox.Table, m outbox.Mapping, use Use) *Checke
 	return &Checker{db: db, outbox: facts.Outbox{Table: table, Mapping: m, Use: use}}
 }
 
-// Check is the check of a relay: it stops at the first blocking finding and returns it, or a
-// database error, as an *problem.Problem. With claims by shard it records that the table is served.
+// Check decides whether a relay may start to claim. It returns the first blocking finding, or a
+// database error, as a *problem.Problem. With claims by shard, a successful check also records in
+// the database that relays now use the table.
 func (c *Checker) Check(ctx context.Context) error {
 	needsAll := c.monitorBlocks.Load()
 	found, err := c.run(ctx, facts.Caller{IsRelay: true, IsWaiting: true}, func(ctx context.Context, r *run) {
@@ -126,8 +127,8 @@ func (c *Checker) Watch(ctx context.Context, interval time.Duration) (Report, er
 	}
 }
 
-// CheckPreset returns the finding PresetMismatch as an *problem.Problem, for commands that change
-// rows without being a relay.
+// CheckPreset fails with PresetMismatch if the table was made for claims by shard and the settings
+// claim in rows, or the reverse. Commands call it before they change rows.
 func (c *Checker) CheckPreset(ctx context.Context) error {
 	found, err := c.run(ctx, facts.Caller{}, func(ctx context.Context, r *run) {
 		r.read(ctx, facts.ReadServer)
@@ -220,7 +221,7 @@ func (c *Checker) checkEssentials(ctx context.Context, r *run) {
 
 func checkDefinitionByShard(ctx context.Context, r *run) {
 	r.judge(rules.ReplicaIdentity, rules.UpdateRules)
-	if r.changes.ExistingRows == "" { // Otherwise the user has just decided about the history.
+	if r.changes.ExistingRows == "" { // With --existing-rows, the user has said whether to publish old rows.
 		r.ask(ctx, rules.History)
 	}
 	r.ask(ctx, rules.Columns)
@@ -325,7 +326,7 @@ type run struct {
 	changes Changes
 }
 
-// run runs steps on one connection.
+// run takes a connection, calls steps to read facts and apply rules, and returns their findings.
 func (c *Checker) run(ctx context.Context, caller facts.Caller, steps func(context.Context, *run)) (Report, error) {
 	if !caller.IsOwner { // Apply may read the whole table.
 		var cancel context.CancelFunc

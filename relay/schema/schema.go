@@ -84,7 +84,7 @@ func Blocks(findings []Finding) error {
 	return nil
 }
 
-// Codes returns the distinct codes of one severity, as many as a relay's report takes.
+// Codes returns the distinct codes of the findings with that severity, at most report.MaxFindings.
 func Codes(findings []Finding, severity Severity) []problem.Code {
 	var codes []problem.Code
 	for _, f := range findings {
@@ -130,8 +130,8 @@ func Grants(table outbox.Table, m outbox.Mapping, role string) string {
 	return ddl.Grants(facts.Outbox{Table: table, Mapping: m}, role, sqlstore.Layout{})
 }
 
-// Grants returns the grants of a relay's role for the checker's use, with the relays' own tables
-// beside the outbox.
+// Grants returns the GRANT statements for a relay's role with the checker's settings. It assumes
+// that the relayfleet_* tables are in the outbox's schema.
 func (c *Checker) Grants(role string, sequence sqlstore.Sequence) string {
 	return ddl.Grants(c.outbox, role, sqlstore.Layout{Sequence: sequence})
 }

@@ -101,7 +101,8 @@ func execute(ctx context.Context, conn *pgx.Conn, statement string, lockTimeout 
 	if _, err := postgres.Guard(conn).Exec(ctx, setTimeout); err != nil {
 		return err
 	}
-	// The statement has no guard, because CREATE INDEX CONCURRENTLY must be alone in its request.
+	// This bypasses postgres.Guard, which can add a statement to the request: CREATE INDEX
+	// CONCURRENTLY must be sent alone.
 	_, err := conn.Exec(ctx, templates.Render("apply", facts.Fragments{"Statement": statement}), pgx.QueryExecModeSimpleProtocol)
 	return err
 }
@@ -154,14 +155,15 @@ func firstLine(statement string) string {
 	return strings.Join(lines, "")
 }
 
-// RecordAdoption returns the statement that records how far the table's adoption has come.
+// RecordAdoption returns the statement that stores the outbox's adoption state, such as "served"
+// once a relay has accepted the table. facts/adoption.go lists the states.
 func RecordAdoption(f facts.Facts, state string) string {
 	return templates.Render("record_adoption", adoptionFragments(f, literal(state)))
 }
 
 // RecordServed records that a relay has accepted the table, so that after a restart a backlog is
-// not mistaken for rows that were published before. It also updates the table's oid and name in the
-// record, since each finds the record when the other has changed.
+// not mistaken for a previous publisher's rows. It also updates the table's OID and name in the
+// record, which is found by OID after a rename and by name after a restore.
 func RecordServed(ctx context.Context, db *facts.Session, f facts.Facts) error {
 	state := facts.AdoptionServed
 	if f.Adoption.IsChosen() {

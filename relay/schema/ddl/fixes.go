@@ -12,11 +12,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
-// The functions of this file write statements for a database that has been read: they avoid the
-// names that are taken, and keep writers going where PostgreSQL allows it.
+// The functions in this file generate DDL for a live database. They avoid names that are already
+// taken, and do not block the application's writes where PostgreSQL allows that.
 
-// CreatePreset creates the missing table of the use's preset with all its indexes and own tables.
-// It also returns the name of the new sequence if relays will read it.
+// CreatePreset returns the statements that create the configured preset's table, its indexes and
+// the relayfleet_* tables. It also returns the name of the new sequence if relays will read it.
 func CreatePreset(ctx context.Context, db *facts.Session, f facts.Facts, payload string) (statements []string, sequence string, _ error) {
 	names := namer{db: db, f: f}
 	identity, err := names.free(ctx, f.Table.Schema, identitySequence(f.Outbox).Name) // A renamed table keeps the name of its sequence.
@@ -45,7 +45,8 @@ func CreatePreset(ctx context.Context, db *facts.Session, f facts.Facts, payload
 	return append([]string{create}, further...), sequence, nil
 }
 
-// CreateOwnTable returns no statement for a table that exists or that the mapping does not need.
+// CreateOwnTable returns the statements that create a relayfleet_* table and, if necessary, its
+// schema. It returns nil if the table exists or is not needed.
 func CreateOwnTable(table facts.OwnTable) (statements []string) {
 	if table.Exists || table.Name == "" {
 		return nil
@@ -56,7 +57,8 @@ func CreateOwnTable(table facts.OwnTable) (statements []string) {
 	return append(statements, OwnTable(table.Table))
 }
 
-// AddColumns adds those of the columns that are planned, except the one that AddNumber adds.
+// AddColumns returns an ADD COLUMN statement for each named column that is missing and can be
+// added. It leaves the column that orders events to AddNumber.
 func AddColumns(f facts.Facts, names ...string) (statements []string) {
 	for _, name := range names {
 		if c, ok := f.Planned[name]; ok && name != f.Mapping.Sequence {
@@ -88,8 +90,9 @@ func AddNumber(ctx context.Context, db *facts.Session, f facts.Facts) (statement
 	return append([]string{add}, Backfill(f.Outbox)...), name.SQL(), err
 }
 
-// Backfill numbers the rows that lack a number, and can be repeated after an interruption. The
-// validated constraint spares SET NOT NULL a scan under its lock.
+// Backfill returns the statements that fill the column that orders events and make it NOT NULL.
+// They can be rerun after an interruption. A temporary CHECK constraint lets SET NOT NULL skip its
+// table scan, which would block writers.
 func Backfill(o facts.Outbox) []string {
 	m := o.Mapping
 	alter, column, check := "ALTER TABLE "+o.Table.SQL(), quoted(m.Sequence), quoted("relayfleet_numbered")
@@ -201,9 +204,9 @@ func DropIndex(f facts.Facts, index string) string {
 	return "DROP INDEX CONCURRENTLY " + name + ";"
 }
 
-// namer chooses the names of new objects. It remembers them, because a numbered name can equal
-// another that it has chosen. Each rule has a namer of its own. The names of two rules differ all
-// the same, because shortening keeps the suffix of each kind of object.
+// namer chooses unused names for new indexes and sequences. It remembers its choices, because they
+// are not in the catalog yet. Each rule can have its own namer: rules name different kinds of
+// object, whose suffixes differ even in a shortened name.
 type namer struct {
 	db     *facts.Session
 	f      facts.Facts

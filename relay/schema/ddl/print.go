@@ -46,8 +46,8 @@ type Changes struct {
 	// OwnSchema puts missing relayfleet_* tables into a schema of their own, if the role may create
 	// them there.
 	OwnSchema bool
-	// ExistingRows decides about the rows of a table that no relay has served by shard:
-	// facts.PublishRows or facts.SkipRows.
+	// ExistingRows says whether relays publish or skip the rows that a table has before it is first
+	// claimed by shard: facts.PublishRows or facts.SkipRows.
 	ExistingRows string
 }
 
@@ -103,8 +103,8 @@ func (changes Changes) print(o facts.Outbox) (string, error) {
 	return text + "\n" + strings.Join(Distinct(strings.SplitAfter(grants, "\n")), ""), nil
 }
 
-// Preset returns a preset's table with the indexes that every use needs, autovacuum settings,
-// wake-up trigger and own tables.
+// Preset returns the DDL of a preset's table, with its basic indexes, autovacuum settings, wake-up
+// trigger and relayfleet_* tables.
 func (changes Changes) Preset(preset string, table outbox.Table, use facts.Use) (string, error) {
 	o, err := presetOutbox(preset, table, use)
 	if err != nil {
@@ -160,7 +160,8 @@ func presetUse(preset string, m outbox.Mapping, use facts.Use) (facts.Use, error
 	return use, nil
 }
 
-// ownSchemas says where the relays' own tables are created if no database is at hand.
+// ownSchemas returns the schema of each relayfleet_* table in printed DDL. nil means the outbox's
+// schema.
 func (changes Changes) ownSchemas() sqlstore.OwnSchemas {
 	if !changes.OwnSchema {
 		return nil
@@ -172,14 +173,15 @@ func (changes Changes) ownSchemas() sqlstore.OwnSchemas {
 	return schemas
 }
 
-// baseIndexes are the indexes that every use needs. A store lists them first.
+// baseIndexes returns the indexes that relays need without optional features such as ordering or
+// retention. They are always the first entries of StoreSQL().Indexes.
 func baseIndexes(o facts.Outbox) []sqlstore.Index {
 	o.Use = facts.Use{}
 	return o.StoreSQL().Indexes(sqlstore.Layout{})
 }
 
-// createTable creates the table of the use's preset, with the further columns that the settings
-// name.
+// createTable returns the DDL of the configured preset's table, including any extra columns that
+// the settings name.
 func createTable(o facts.Outbox, payload string, sequence outbox.Table) string {
 	identity := "GENERATED ALWAYS AS IDENTITY"
 	if sequence.Name != o.Table.Name+identitySuffix(o) { // PostgreSQL would choose another name than the grants have.
@@ -271,7 +273,7 @@ func GrantTable(o facts.Outbox, role string) string {
 	})
 }
 
-// GrantOwnTables lets a role use the named own tables of an outbox.
+// GrantOwnTables returns the grants that a role needs on the named relayfleet_* tables.
 func GrantOwnTables(table outbox.Table, schemas sqlstore.OwnSchemas, role string, names ...string) string {
 	var usage, tables string
 	for _, name := range names {
@@ -317,7 +319,8 @@ func renderFile(file string, values facts.Fragments) string {
 	return text.String()
 }
 
-// doBlock renders NAME.sql as a DO statement, with a tag that no identifier in it contains.
+// doBlock renders NAME.sql as a DO statement, with a dollar-quote tag that its body does not
+// contain.
 func doBlock(name string, values facts.Fragments) string {
 	body, tag := renderFile(name+".sql", values), "$"+name+"$"
 	for strings.Contains(body, tag) {

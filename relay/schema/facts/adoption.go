@@ -9,7 +9,8 @@ import (
 // claims by shard publish every row that they find, including the history of a previous publisher.
 // The crash table stores the state under shard -1.
 const (
-	// AdoptionChecked says that Apply has prepared the table and found no column that might mark rows.
+	// AdoptionChecked says that Apply has prepared the table, and found no unmapped column in which
+	// a previous publisher may have marked rows as published.
 	AdoptionChecked = "checked"
 	// AdoptionServed says that a relay has accepted the table.
 	AdoptionServed = "served"
@@ -41,14 +42,15 @@ func (f Facts) IsServed() bool {
 	return f.Adoption.State == "" && relayIndex(f, "due").Scans >= shards.Count
 }
 
-// IsUnused says whether no relay is known to have seen the table. Checks must then not scan the
-// index of retries, because IsServed would take those scans for a relay's.
+// IsUnused says whether there is no sign that relays have used the table. Checks must then not scan
+// the index of retries, because IsServed treats that index's scan count as such a sign.
 func (f Facts) IsUnused() bool {
 	return f.Adoption.State == "" && !f.IsServed() && !f.IsOfEarlierVersion()
 }
 
-// IsOfEarlierVersion says whether the table was set up by a version that recorded no adoption. Its
-// fleet may have left no other trace, as after a restore, and an upgrade must not stop it.
+// IsOfEarlierVersion says whether the table was set up by an older Relayfleet, which did not record
+// that relays use a table. Such a table is assumed to be in use, so that an upgrade does not block
+// its fleet, even if a restore has reset the index statistics that IsServed reads.
 func (f Facts) IsOfEarlierVersion() bool {
 	hasOldCrashTable := f.Crashes().Exists && !f.Crashes().RecordsAdoption
 	if !hasOldCrashTable || f.Adoption.State != "" {
@@ -57,7 +59,8 @@ func (f Facts) IsOfEarlierVersion() bool {
 	return f.Caller.IsRelay || relayIndex(f, "shards").Valid
 }
 
-// relayIndex returns the index that has the default name for a suffix, or the zero value.
+// relayIndex returns the index with Relayfleet's default name, such as outbox_due for the suffix
+// "due", or the zero value.
 func relayIndex(f Facts, suffix string) Index {
 	return f.IndexByDefaultName(sqlstore.IndexName(f.Table, suffix))
 }

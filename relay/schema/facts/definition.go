@@ -38,7 +38,7 @@ type Definition struct {
 	Adoption               Adoption
 }
 
-// Column is a row of check_columns.sql.
+// Column is the definition of one column, as read by check_columns.sql.
 type Column struct {
 	Name, Type          string
 	Generated, Identity bool
@@ -46,7 +46,7 @@ type Column struct {
 	Default string `db:"default_value"`
 }
 
-// Constraint is a row of check_constraints.sql.
+// Constraint is a CHECK constraint of the table, as read by check_constraints.sql.
 type Constraint struct {
 	Name, Expression string
 	Validated        bool
@@ -227,7 +227,8 @@ func (c NewColumn) Definition() string {
 	return kind + " NOT NULL DEFAULT " + c.value
 }
 
-// WithPlannedColumns adds the mapped columns that the table lacks and that Apply can add.
+// WithPlannedColumns returns the facts as if Apply had already added the missing columns. It lists
+// those columns in Planned.
 func WithPlannedColumns(f Facts) Facts {
 	m := f.Mapping
 	planned := map[string]NewColumn{}

@@ -27,23 +27,24 @@ type Facts struct {
 	Outbox
 	Caller Caller
 
-	// Server is read by ReadServer.
+	// Server holds the session's role and settings. ReadServer fills it.
 	Server Server
-	// Standbys are read by ReadStandbys.
+	// Standbys is the state of synchronous replication. ReadStandbys fills it.
 	Standbys postgres.Standbys
 
-	// Own holds the relayfleet_* tables that relays need, by name. ReadOwnTables fills it.
+	// Own holds the relayfleet_* tables that relays need beside the outbox ("own tables"), by name.
+	// ReadOwnTables fills it.
 	Own map[string]OwnTable
-	// PlacementNotes tell the table's owner why an own table is not created where it would be
-	// expected.
+	// PlacementNotes tell the user why a relayfleet_* table will not be in the expected schema.
 	PlacementNotes []string
 
-	// Relation, Leaves and Restrictions are read by ReadTable.
+	// Relation, Leaves and Restrictions describe the table, its partitions and its row security.
+	// ReadTable fills them.
 	Relation     Relation
 	Leaves       []Leaf
 	Restrictions []Restriction
 
-	// Definition is read by ReadDefinition.
+	// Definition holds the columns, indexes and constraints. ReadDefinition fills it.
 	Definition
 
 	// ValidStatuses and InvalidStatuses are read by ReadStatuses: the mapped statuses that the
@@ -55,10 +56,11 @@ type Facts struct {
 	Refusals   []Refusal
 	Contention error
 
-	// Destinations is read by ReadDestinations.
+	// Destinations is the table that records where outboxes are published to. ReadDestinations
+	// fills it.
 	Destinations Destinations
 
-	// Related is read by ReadRelated.
+	// Related holds the grants, foreign keys and triggers around the table. ReadRelated fills it.
 	Related Related
 
 	// Numbers are the mapped columns that a sequence fills, and OrderSequence is the sequence of
@@ -73,10 +75,11 @@ type Facts struct {
 	// UsesPlainKeys says that relays use indexes on the key itself instead of its hash.
 	UsesPlainKeys bool
 
-	// Queue is read by ReadQueue.
+	// Queue summarizes the rows that wait to be published. ReadQueue fills it.
 	Queue Queue
 
-	// WakeTrigger and DeniedFunctions are read by ReadWakeTrigger.
+	// WakeTrigger is the state of the trigger that wakes relays, and DeniedFunctions are its
+	// functions that some writer may not call. ReadWakeTrigger fills both.
 	WakeTrigger     WakeTrigger
 	DeniedFunctions []DeniedFunction
 }
@@ -84,16 +87,17 @@ type Facts struct {
 // Caller says whose session reads the facts. The zero value is a user who checks the table with the
 // relays' role.
 type Caller struct {
-	// IsRelay is true in a running relay, which is itself evidence that a fleet may have served the
-	// table.
+	// IsRelay is true if a relay runs the check, and false for a command such as schema check.
 	IsRelay bool
 	// IsWaiting is true for a relay that claims nothing until the check has passed. It needs only the
 	// first blocking finding.
 	IsWaiting bool
-	// IsOwner is true for the table's owner, who is about to create what is missing. The session's
-	// privileges then decide where an own table is created, and say nothing of the relays' role.
+	// IsOwner is true for schema apply, which connects as the table's owner. The session's
+	// privileges then decide where relayfleet_* tables are created, and say nothing about the
+	// relays' role.
 	IsOwner bool
-	// PrefersOwnSchema says that the owner wants missing own tables in a schema of their own.
+	// PrefersOwnSchema asks for missing relayfleet_* tables to be created in a separate schema
+	// (--own-schema).
 	PrefersOwnSchema bool
 }
 
@@ -146,7 +150,8 @@ func (o Outbox) Store() rows.Config {
 	return rows.Config{Table: o.Table, Mapping: o.Mapping, Order: o.Use.Order, Retention: o.Use.Retention, ExactlyOnce: o.Use.ExactlyOnce}
 }
 
-// StoreSQL is what the checks need to know of either store.
+// StoreSQL gives the checks the statements and indexes that relays use. Claims by shard and claims
+// in rows each implement it.
 type StoreSQL interface {
 	Indexes(sqlstore.Layout) []sqlstore.Index
 	PlanChecks(sqlstore.Layout) []sqlstore.PlanCheck
@@ -162,13 +167,14 @@ func (o Outbox) StoreSQL() StoreSQL {
 	return o.Store()
 }
 
-// DeletesAtOnce says whether a settle deletes the published rows instead of marking them.
+// DeletesAtOnce says whether relays delete a row as soon as it is published, instead of marking it
+// as sent.
 func (o Outbox) DeletesAtOnce() bool {
 	return o.Mapping.ByShard() && o.Use.Retention != nil && o.Use.Retention.Window == 0
 }
 
-// OwnTableNames names the tables that relays need for the mapping and the use. They can do without
-// the table of destinations.
+// OwnTableNames lists the relayfleet_* tables that relays need with these settings. It leaves out
+// the table of destinations, which is optional.
 func (o Outbox) OwnTableNames() (names []string) {
 	if o.Mapping.ByShard() {
 		names = append(names, sqlstore.CrashTableName)

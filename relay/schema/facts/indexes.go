@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
-// Index is a row of check_indexes.sql.
+// Index is an existing index of the table, as read by check_indexes.sql.
 type Index struct {
 	Name      string
 	Valid     bool
@@ -37,8 +37,9 @@ func (f Facts) Index(name string) Index {
 	return Index{}
 }
 
-// IndexByDefaultName is Index for a name of sqlstore.IndexName. It also finds the index of an
-// earlier version, which cut the name of a table to 54 bytes and added no digest.
+// IndexByDefaultName looks up an index by a name that sqlstore.IndexName has generated. It also
+// tries the name that earlier versions used, which cut a long table name to 54 bytes and added no
+// hash.
 func (f Facts) IndexByDefaultName(name string) Index {
 	const earlierLength = 54
 	if i := f.Index(name); i.Name != "" {
@@ -48,8 +49,9 @@ func (f Facts) IndexByDefaultName(name string) Index {
 	return f.Index(sqlstore.TruncateName(earlier, ""))
 }
 
-// CompareIndexes compares the table's indexes with those that relays need by keys and predicate,
-// not by name or text. It needs columns whose types will stay.
+// CompareIndexes finds the indexes that relays need and the table lacks. It compares keys and
+// predicates, so an equivalent index with any name counts. Call it only if no fix will change a
+// column's type.
 func CompareIndexes(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
 	wanted := f.Layout
 	if wanted.PlainKeys {

@@ -11,7 +11,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
-// OwnTable is a table that relays keep for themselves: where it is, or where Apply creates it.
+// OwnTable is a relayfleet_* table, in which relays keep their own records. For a missing table, it
+// says where Apply would create it.
 type OwnTable struct {
 	outbox.Table
 	OwnTableState
@@ -22,13 +23,14 @@ type OwnTable struct {
 	LacksSchema bool
 }
 
-// OwnTableState is a row of check_own_table.sql.
+// OwnTableState holds a relayfleet_* table's properties and the role's privileges on it, as read by
+// check_own_table.sql.
 type OwnTableState struct {
 	Exists                                       bool `db:"-"`
 	OID                                          uint32
 	MayUseSchema, Granted, RowSecurity, Unlogged bool
-	// RecordsAdoption says that the crash table records adoptions, which that of an earlier version
-	// does not.
+	// RecordsAdoption is false for a crash table from an earlier version, which did not record
+	// there that relays use an outbox; see Adoption.
 	RecordsAdoption bool
 	// KeepsRows says that the audit table can store discarded rows, which that of an earlier
 	// version cannot.
@@ -39,7 +41,7 @@ type OwnTableState struct {
 // IsUsable says whether the table exists and the role has all privileges that relays need on it.
 func (s OwnTableState) IsUsable() bool { return s.MayUseSchema && s.Granted }
 
-// OwnPrivileges are the privileges that relays need, by the name of the own table.
+// OwnPrivileges lists the privileges that relays need on each relayfleet_* table.
 var OwnPrivileges = map[string][]string{
 	sqlstore.AuditTableName:       {"SELECT", "INSERT"},
 	sqlstore.CrashTableName:       {"SELECT", "INSERT", "UPDATE"},
@@ -69,8 +71,8 @@ func (t OwnTable) DescribeMissingGrants() string {
 	return "without " + strings.Join(missing, " and ") + " the role may not use table " + t.SQL()
 }
 
-// ReadOwnTables finds the own tables that relays need, and chooses a place for those that are
-// missing.
+// ReadOwnTables finds the relayfleet_* tables that relays need, and chooses a schema for those that
+// are missing.
 func ReadOwnTables(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	f.Layout.OwnSchemas, f.Own = sqlstore.OwnSchemas{}, map[string]OwnTable{}
 	if len(f.OwnTableNames()) == 0 {
@@ -189,8 +191,8 @@ type Destinations struct {
 	Restrictions []Restriction
 }
 
-// ReadDestinations finds the table of destinations, or chooses a place for it. Relays look in the
-// same two schemas.
+// ReadDestinations finds the table that records where outboxes are published to, or chooses a
+// schema for it. Like relays, it looks in the outbox's schema and in outbox.OwnSchema.
 func ReadDestinations(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	beside := outbox.Table{Schema: f.Table.Schema, Name: sqlstore.DestinationTableName}
 	table, err := readOwnTable(ctx, db, beside)
@@ -231,8 +233,7 @@ func readSecondJournal(ctx context.Context, db *Session, f Facts) (OwnTable, err
 	return readOwnTable(ctx, db, second)
 }
 
-// OwnRestrictions reads the restrictions of an own table. It needs no query for a table without row
-// security.
+// OwnRestrictions returns the commands that row security restricts on a relayfleet_* table.
 func OwnRestrictions(ctx context.Context, db *Session, table OwnTable) ([]Restriction, error) {
 	if !table.RowSecurity {
 		return nil, nil

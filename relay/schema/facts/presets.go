@@ -6,8 +6,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// furtherRoles are the roles of the text columns that a new table can have in addition to those of
-// its preset. The application fills these columns.
+// furtherRoles are the purposes, such as topic or header, for which a new table can get text
+// columns that its preset lacks. The application fills these columns.
 var furtherRoles = []string{
 	"topic", "topic_part", "content_type", "header", "filter", settings.RoleRecordName, settings.RoleEventType, settings.RoleTraceContext,
 }
@@ -24,9 +24,9 @@ func (o Outbox) FurtherColumns() (names []string) {
 	return names
 }
 
-// ChangedRoles returns the roles in which the mapping differs from its preset, other than by
-// further columns. With any of them, the preset's table does not fit the mapping. Changed values of
-// the status count as the role "statuses".
+// ChangedRoles lists the column roles, such as "payload", that are mapped differently than in the
+// preset. If there are any, the preset's DDL does not fit the mapping. It ignores furtherRoles, and
+// reports changed status values as "statuses".
 func (o Outbox) ChangedRoles() (roles []string) {
 	m, preset := o.Mapping, settings.Preset(o.Use.Preset).Mapping()
 	if m.Priority == "" { // The column is mapped only while priorities are enabled.

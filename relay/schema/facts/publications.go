@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// Publication is a row of apply_publications.sql, with its schemas.
+// Publication is a logical replication publication, with the schemas that it publishes in full.
 type Publication struct {
 	Name         string
 	HasAllTables bool

@@ -33,7 +33,8 @@ type Related struct {
 	SecondJournal OwnTable
 }
 
-// Cascade is a row of check_cascades.sql.
+// Cascade is a foreign key whose ON DELETE or ON UPDATE action can delete or change an event, as
+// read by check_cascades.sql.
 type Cascade struct {
 	// DefinedOn is the quoted name of the table, a parent or a partition.
 	DefinedOn, Name string
@@ -55,7 +56,8 @@ type CreateGrant struct {
 	Database string
 }
 
-// DefaultGrant is a row of check_default_grants.sql.
+// DefaultGrant is the access that default privileges give a role to the outbox or the relayfleet_*
+// tables, as read by check_default_grants.sql.
 type DefaultGrant struct {
 	// Role is empty for PUBLIC.
 	Role               string
@@ -63,7 +65,7 @@ type DefaultGrant struct {
 	// OnOutbox are the role's privileges on the outbox, whatever gave them.
 	OnOutbox        []string
 	HasOtherWriters bool
-	// Logins can log in and have the role's privileges, without being the table's owner.
+	// Logins are the login roles that have this role's privileges, other than the table's owner.
 	Logins []string
 }
 
@@ -168,7 +170,8 @@ func triggersRead(f Facts, command int) postgres.Read {
 		pgx.StrictNamedArgs{"table_oid": f.Relation.OID, "command": command, "columns": columns})
 }
 
-// WakeTrigger is the row of check_wake_trigger.sql.
+// WakeTrigger holds the state of the trigger that wakes relays, and the server conditions that
+// prevent its use, as read by check_wake_trigger.sql.
 type WakeTrigger struct {
 	Exists, Enabled, Outdated, MayCreate                               bool
 	PreparedTransactions, SynchronousStandby, QueueFillsUp, UnixSocket bool

@@ -42,7 +42,7 @@ func Statements(f Facts) []postgres.Statement {
 	})
 }
 
-// These files in sql/ are sent for only one way of claiming.
+// These lists name the files in sql/ that apply only to claims in rows, or only to claims by shard.
 var (
 	sentOnlyInRows  = []string{"check_allowed_states"}
 	sentOnlyByShard = []string{
@@ -78,7 +78,7 @@ func (f Facts) withTable(extra Fragments) Fragments {
 	return all
 }
 
-// TableOID returns the argument of a query about the table.
+// TableOID returns the named argument @table_oid, by which catalog queries select the outbox table.
 func (f Facts) TableOID() pgx.StrictNamedArgs {
 	return pgx.StrictNamedArgs{"table_oid": f.Relation.OID}
 }
@@ -91,10 +91,10 @@ func readsByOID(f Facts, names ...string) (reads []postgres.Read) {
 	return reads
 }
 
-// Target is the table as the statements of relays name it.
+// Target returns the SQL by which the relays' statements refer to the table.
 func (f Facts) Target() string { return sqlstore.Target(f.Table, f.Mapping, f.Layout.Columns) }
 
-// Status is the status column as the statements of relays compare it.
+// Status returns the SQL expression with which relays compare the status column to a value.
 func (f Facts) Status() string { return f.Layout.Columns.Comparable(f.Mapping.Status) }
 
 // samplePages is how much of a table a periodic check searches. LIMIT is no bound, because it does
@@ -111,8 +111,8 @@ func (f Facts) sample() string {
 	return fmt.Sprintf("%s TABLESAMPLE SYSTEM (%g) REPEATABLE (0)", f.Target(), 100*samplePages/float64(max(pages, samplePages)))
 }
 
-// Source is the table for a FROM clause, with the planned columns at their defaults. A periodic
-// check gets a sample.
+// Source returns the table as a FROM item. Columns that Apply has yet to add appear with their
+// default values. If there are none, a relay's periodic check gets only a sample of the table.
 func (f Facts) Source() string {
 	switch {
 	case len(f.Planned) > 0:
@@ -154,8 +154,8 @@ func (f Facts) Unmarked() string {
 	return And(shape.IsUnset(m.FailedAt), shape.IsUnset(m.SentAt), f.Filter())
 }
 
-// Unpublished is the condition of the rows that are not published. It ignores the filter, and
-// begins with a column's name.
+// Unpublished returns the SQL condition for unpublished rows, ignoring the mapping's filter. It
+// begins with a column name, so callers can prefix a table alias.
 func (f Facts) Unpublished() string {
 	if f.Mapping.ByShard() {
 		return f.Layout.Columns.IsUnset(f.Mapping.SentAt)

@@ -45,7 +45,8 @@ func ReadStandbys(ctx context.Context, db *Session, f Facts) (_ Facts, err error
 	return f, UnlessDenied(err)
 }
 
-// Relation is the row of check_table.sql.
+// Relation holds the outbox table's catalog entry and the role's privileges on it, as read by
+// check_table.sql.
 type Relation struct {
 	OID                                                         uint32
 	Partitioned, IsPartition, RowSecurity, MaySelect, MayDelete bool
@@ -72,7 +73,8 @@ func (l Leaf) Table() outbox.Table { return outbox.Table{Schema: l.Schema, Name:
 // Exists says whether ReadTable has found the table.
 func (f Facts) Exists() bool { return f.Relation.OID != 0 }
 
-// ReadTable looks for the table, and reads ahead for ReadDefinition. A missing table is no error.
+// ReadTable reads the table's catalog entry, partitions and row security, and prefetches the
+// queries of ReadDefinition. A missing table is not an error.
 func ReadTable(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	read := relationRead(f)
 	found, err := QueryRows[Relation](ctx, db, read.SQL, read.Args...)
@@ -114,7 +116,8 @@ func (f Facts) Counters() (sum Counters) {
 	return sum
 }
 
-// Restriction is a row of check_policies.sql: a command that row security may keep from some rows.
+// Restriction is a command, such as UPDATE, from which row security may hide some rows, as read by
+// check_policies.sql.
 type Restriction struct {
 	Command string
 	// ByRestrictive says that a RESTRICTIVE policy is the cause, so adding another policy cannot
@@ -126,7 +129,7 @@ func readRestrictions(ctx context.Context, db *Session, table uint32) ([]Restric
 	return QueryRows[Restriction](ctx, db, templates.Render("check_policies", nil), pgx.StrictNamedArgs{"table_oid": table})
 }
 
-// NameHolder is a row of check_name.sql.
+// NameHolder describes the database object that has a given name, as read by check_name.sql.
 type NameHolder struct {
 	SchemaExists bool
 	// Kind is empty if the name is free.
@@ -175,9 +178,10 @@ func queueByShard(ctx context.Context, db *Session, f Facts) (Queue, error) {
 	if err != nil {
 		return Queue{}, err
 	}
-	// HasBatches alone can miss published events, because a relay records no batch for a shard that
-	// was empty when it took it. So also look for fetches through the index for claims, or a copy
-	// that is to replace it. A row that is deleted in the inserting transaction causes no fetch.
+	// HasBatches can be false although events were published: a relay records no batch for a shard
+	// that was empty when it took it. So also check whether any row was ever fetched through the
+	// index that claims use, or one with the same predicate. A row that is deleted in the inserting
+	// transaction is never fetched.
 	wasFetched := slices.ContainsFunc(f.Indexes, func(i Index) bool { return i.Fetched > 0 && i.Predicate == f.Index(claims).Predicate })
 	return Queue{HasIndexes: true, NeverPublished: !f.Adoption.HasBatches && !wasFetched}, nil
 }

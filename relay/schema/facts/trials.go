@@ -15,17 +15,17 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Trial is a statement of the store that the check sends as a relay would. PostgreSQL applies
-// rules, and checks privileges and publications, before it reads a row, even for EXPLAIN. So a
-// trial finds causes that no other check knows.
+// Trial is a relay's statement that the check runs or explains, to see whether PostgreSQL accepts
+// it. PostgreSQL applies rules and checks privileges and publications even for EXPLAIN, so a trial
+// finds problems that no specific check looks for.
 type Trial struct {
-	// Name is that of the statement's file. A trial of a statement that the store does not send is
-	// left out.
+	// Name is the name of the statement's SQL file. The trial is skipped if relays do not use that
+	// statement with these settings.
 	Name string
 	Need Need
 	// MayMarkInstead says that relays mark the rows if a trigger refuses this DELETE.
 	MayMarkInstead bool
-	// OwnTable names the table of the statement, unless that is the outbox.
+	// OwnTable names the relayfleet_* table that the statement uses. It is empty for the outbox.
 	OwnTable string
 	// runs says that the statement is run, so that statement triggers fire too. Otherwise it is only
 	// explained.
@@ -39,7 +39,7 @@ type Trial struct {
 // Need says which events cannot be published without a statement.
 type Need int
 
-// The values of Need.
+// A statement is needed for every event (a claim), for some (a retry), or for none (retention).
 const (
 	ForEveryEvent Need = iota
 	ForSomeEvents
@@ -50,7 +50,7 @@ const (
 type Refusal struct {
 	Trial
 	Err error
-	// IsMet says that a statement of this relay has had the same error.
+	// IsMet says that the relay has also hit this error in its real work, outside the trial.
 	IsMet bool
 }
 
@@ -77,7 +77,8 @@ func TryStatements(ctx context.Context, db *Session, f Facts) (Facts, error) {
 		}
 		refused := trials[passed]
 		f.Refusals = append(f.Refusals, Refusal{Trial: refused, Err: err, IsMet: db.pool.HasMet(err)})
-		// The trials of an own table build on each other's rows, which the refusal has rolled back.
+		// Skip the remaining trials on the same relayfleet_* table. They need rows from earlier
+		// trials, which have just been rolled back.
 		trials = slices.DeleteFunc(trials[passed+1:], func(t Trial) bool { return t.OwnTable != "" && t.OwnTable == refused.OwnTable })
 	}
 	return f, nil

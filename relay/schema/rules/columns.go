@@ -163,8 +163,8 @@ func FilterValues(f facts.Facts) []Finding {
 	}}
 }
 
-// StateColumns requires for claims by shard that a new row has NULL in all columns that relays
-// write. A boolean may be false instead.
+// StateColumns checks that the columns that relays write, such as sent_at, start as NULL in a new
+// row, as claims by shard require. A boolean may start as false instead.
 func StateColumns(f facts.Facts) []Finding {
 	var roles, columns, statements []string
 	for _, mapped := range f.Mapping.MappedColumns() {
@@ -221,8 +221,8 @@ func changesForNull(c facts.Column, shape outbox.Column) (changes []string) {
 	return changes
 }
 
-// ClaimColumns requires for claims in rows that relays can write their columns. The lease and the
-// token must also allow NULL: a settle clears the lease, and a retry clears both.
+// ClaimColumns checks that the columns that claims in rows update are writable. The lease and the
+// token must also allow NULL: recording an outcome clears the lease, and a retry clears both.
 func ClaimColumns(f facts.Facts) []Finding {
 	var roles, columns, statements []string
 	for _, mapped := range f.Mapping.MappedColumns() {
@@ -281,9 +281,9 @@ func NullableColumns(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 	}}, nil
 }
 
-// findNullable returns those of the required roles whose columns allow NULL, and the statements
-// that forbid it. With a filter, NOT NULL would bind the other rows too, so it returns only columns
-// that have NULL in the filter's rows.
+// findNullable finds the nullable columns among the required mapping roles, such as "status", and
+// returns statements that fix them. With a filter, it reports only columns that are NULL in a
+// matching row, and proposes no NOT NULL, which would also affect rows outside the filter.
 func findNullable(
 	ctx context.Context, db *facts.Session, f facts.Facts, filter string, required ...string,
 ) (roles, columns, statements []string, err error) {
@@ -314,7 +314,8 @@ func findNullable(
 	return roles, columns, statements, nil
 }
 
-// nullReplacement is a safe value for NULL in a mapped column, or "".
+// nullReplacement returns an SQL value that can safely replace NULL in a mapped column, or "" if
+// there is none.
 func nullReplacement(f facts.Facts, mapped settings.MappedColumn) string {
 	switch now := f.Layout.Columns.Stamp(mapped.Column); mapped.Role {
 	case "generation", "attempts":

@@ -16,8 +16,8 @@ import (
 // The rules of this file evaluate CHECK constraints over rows that relays would write, instead of
 // parsing them.
 
-// StateConstraints tests each state of a row that is claimed by shard against the CHECK
-// constraints.
+// StateConstraints blocks if a CHECK constraint rejects a row state that claims by shard need, such
+// as a retry or a FAILED row.
 func StateConstraints(ctx context.Context, db *facts.Session, f facts.Facts) (found []Finding, _ error) {
 	for _, c := range f.Constraints {
 		state, err := refusedState(ctx, db, f, c)
@@ -140,8 +140,8 @@ func isStatusConstraint(m outbox.Mapping, c facts.Constraint) bool {
 	return slices.Contains(c.Columns, m.Status)
 }
 
-// rowState is a row of check_allowed_states.sql. It groups synthetic rows by the properties that
-// the findings depend on.
+// rowState is a constraint's verdict on a group of test rows: those that agree in their status, and
+// in whether a lease and a failure time are set. It is read by check_allowed_states.sql.
 type rowState struct {
 	Status                string
 	HasLease, HasFailedAt bool
@@ -213,8 +213,9 @@ func ownsStatuses(m outbox.Mapping) bool {
 	})
 }
 
-// wantedConstraint says that the rows of a status need a value in a column. It is an implication,
-// not an equivalence: a fast consumer may advance a claimed row and leave its lease set.
+// wantedConstraint is a recommended CHECK constraint, such as "a claimed row must have a lease".
+// Rows with another status may have the value too, because a fast consumer may change a claimed
+// row's status and leave its lease set.
 type wantedConstraint struct {
 	code     problem.Code
 	status   string
@@ -262,9 +263,9 @@ func (w wantedConstraint) finding(f facts.Facts) (_ Finding, violates string) {
 	}, violates
 }
 
-// PublishedRow finds a CHECK constraint that wants more of a published row than relays write, such
-// as the name of its publisher. Relays would send the event and never get to record that. It skips
-// the constraints that earlier findings drop.
+// PublishedRow finds CHECK constraints that require a value in a published row that relays do not
+// write, such as the publisher's name. Relays would send the event and then fail to mark it as
+// sent. It skips constraints that an earlier finding already advises dropping.
 func PublishedRow(earlier []Finding) Query {
 	return func(ctx context.Context, db *facts.Session, f facts.Facts) (found []Finding, _ error) {
 		if f.DeletesAtOnce() {
@@ -294,9 +295,9 @@ func PublishedRow(earlier []Finding) Query {
 	}
 }
 
-// refusesPublishedRow returns a severity if the constraint refuses a published row, and otherwise
-// "". It is Blocking only for a real row that no trigger can fix, because a row of defaults is only
-// a guess at what the application writes.
+// refusesPublishedRow tests whether the constraint would reject a row once it is marked as
+// published, and returns "" if not. The result is Blocking if a real row fails and no UPDATE
+// trigger could fix it. A failing test row of column defaults gives only a Warning.
 func refusesPublishedRow(ctx context.Context, db *facts.Session, f facts.Facts, c facts.Constraint) (Severity, error) {
 	waiting, published := map[string]string{f.Mapping.Status: literal(f.Mapping.Ready)}, publishedValues(f)
 	from := fmt.Sprintf(" FROM %s WHERE %s", f.Source(), f.Waiting())
@@ -348,9 +349,9 @@ func publishedValues(f facts.Facts) map[string]string {
 	}
 }
 
-// ViolatingRows finds rows that are older than a NOT VALID constraint. PostgreSQL refuses each
-// UPDATE of such a row, whatever columns it writes. It skips the constraints that earlier findings
-// drop.
+// ViolatingRows warns of waiting rows that violate a NOT VALID constraint. PostgreSQL refuses any
+// UPDATE that leaves such a row in violation. It skips constraints that an earlier finding already
+// advises dropping.
 func ViolatingRows(earlier []Finding) Query {
 	return func(ctx context.Context, db *facts.Session, f facts.Facts) (found []Finding, _ error) {
 		if f.DeletesAtOnce() || len(f.MissingIndexes) > 0 {
@@ -392,14 +393,14 @@ func isDroppedBy(findings []Finding, c facts.Constraint) bool {
 	return slices.ContainsFunc(findings, func(found Finding) bool { return slices.Contains(found.Statements, dropConstraint(c)) })
 }
 
-// rowOfDefaults selects a row for a constraint that has the given values, and the defaults of the
-// other columns.
+// rowOfDefaults returns a SELECT of one test row with the constraint's columns. Columns that are
+// not in values get their default, or NULL.
 func rowOfDefaults(f facts.Facts, c facts.Constraint, values map[string]string) string {
 	return selectColumns(f, c, values, func(name string) string { return cmp.Or(f.Column(name).Default, "NULL") })
 }
 
-// selectColumns selects the columns of a constraint. other gives the expression of a column that
-// has no value.
+// selectColumns returns a SELECT of the constraint's columns. Each takes its expression from
+// values, or else from the function other.
 func selectColumns(f facts.Facts, c facts.Constraint, values map[string]string, other func(name string) string) string {
 	var columns []string
 	for _, name := range c.Columns {

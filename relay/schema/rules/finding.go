@@ -39,7 +39,8 @@ const (
 type Finding struct {
 	Code     problem.Code `json:"code"`
 	Severity Severity     `json:"severity"`
-	// Details name the columns, under their names in the Relayfleet table.
+	// Details say what the finding is about, usually columns by their role in the mapping, such as
+	// "lease_until".
 	Details []string `json:"slots,omitempty"`
 	// Message says what was found, Advice what to do about it.
 	Message string `json:"message"`

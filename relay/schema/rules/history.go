@@ -14,7 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
-// History keeps claims by shard from publishing rows that an unmapped column may mark as published.
+// History blocks claims by shard if a previous publisher seems to have marked its published rows in
+// an unmapped column, such as processed_at. Relays would publish those rows again.
 func History(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	markers, err := findMarkers(ctx, db, f)
 	if len(markers) == 0 {
@@ -61,7 +62,7 @@ func historyFinding(f facts.Facts, markers []marker) Finding {
 	}
 }
 
-// HasHistory says whether History has a finding.
+// HasHistory says whether an unmapped column seems to mark rows as already published.
 func HasHistory(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
 	markers, err := findMarkers(ctx, db, f)
 	return len(markers) > 0, err
@@ -77,14 +78,14 @@ const (
 	// likelyMarker is a flag or a time that is set, or a column whose name or value speaks of
 	// publishing.
 	likelyMarker
-	// knownMarker is one of knownMarkers.
+	// knownMarker is a column with a well-known name and value, such as status = 'SENT'.
 	knownMarker
 )
 
 // marker is an unmapped column that may mark rows as published.
 type marker struct {
 	column facts.Column
-	// isPublished is the condition of a known marker.
+	// isPublished is the SQL condition for rows that the column marks. Only knownMarkers have one.
 	isPublished string
 	timedOut    bool
 }
@@ -159,8 +160,9 @@ func findMarkers(ctx context.Context, db *facts.Session, f facts.Facts) (found [
 
 func isTimeout(err error) bool { return err != nil && postgres.Classify(err).Overload }
 
-// requiredEvidence returns how sure a marker must be to block the table. The threshold rises as the
-// table is adopted, because its rows are then more likely to be a backlog than a history.
+// requiredEvidence returns how strongly an unmapped column must look like a "published" marker to
+// block relays. More is required once the table has been checked or used, because its rows are then
+// more likely to be unpublished events than a previous publisher's leftovers.
 func requiredEvidence(ctx context.Context, db *facts.Session, f facts.Facts) (evidence, error) {
 	m := f.Mapping
 	mayHaveAdoptionRecord := f.Crashes().Exists || f.Caller.IsRelay
@@ -181,11 +183,15 @@ func requiredEvidence(ctx context.Context, db *facts.Session, f facts.Facts) (ev
 	}
 	hasCreationTime := !f.IsPlanned(m.CreatedAt) && f.Usable(m.CreatedAt)
 	hasAllRelayColumns := len(f.Planned) == 0
+	// No row has sentAt set. The age of the rows, tested below, can explain that only if they have
+	// a creation time and sentAt is the application's column. If no column is missing, sentAt may
+	// have been added for relays, so even weak evidence counts.
 	if err != nil || hasAllRelayColumns || !hasCreationTime {
 		return possibleMarker, err
 	}
-	// The table still lacks columns of relays, so the sentAt column is the application's. No row
-	// has it set, which suggests another marker only if some rows are old.
+	// The sentAt column is the application's, and no row has it set. If some rows are old, the
+	// previous publisher probably marks another column. If all are recent, they may just be
+	// waiting.
 	isOld := fmt.Sprintf("(%s > statement_timestamp() - interval '1 hour') IS NOT TRUE", f.Layout.Columns.Time(m.CreatedAt))
 	old, err := facts.HasRow(ctx, db, f, facts.And(f.Unmarked(), isOld))
 	if old || isTimeout(err) {

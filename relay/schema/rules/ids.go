@@ -13,8 +13,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
-// The rules of this file examine the two numbers of a row: the id, by which a settle finds it, and
-// the number that orders events. In most tables they are one column.
+// The rules in this file examine the id, by which relays find a row to record its outcome, and the
+// number that orders events. In most tables these are the same column.
 
 // UniqueID requires a unique index on the id, optionally together with the partition key.
 func UniqueID(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
@@ -86,8 +86,8 @@ func suitsPartitionKey(f facts.Facts, name string) bool {
 	return slices.Contains(outbox.SupportedTypes("partition_key"), f.Layout.Columns[name].Type)
 }
 
-// NullableID blocks if the id or the partition key may be NULL, which a unique index allows. A
-// settle would not find such a row, so claims by shard would publish it again and again.
+// NullableID blocks if the id or the partition key may be NULL, which a unique index allows. Relays
+// could not find such a row to record it as sent, and would publish it again and again.
 func NullableID(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	if !f.Usable(f.Mapping.ID, f.Mapping.PartitionKey) || !hasUniqueID(f) {
 		return nil, nil
@@ -194,9 +194,10 @@ func sequenceBehind(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fi
 	return []Finding{found}, err
 }
 
-// isSequenceBehind says whether an unpublished row has a number above the sequence's position. It
-// reads only a sample if the relays' own query cannot run, or would read the table once per shard.
-// A periodic check also reads a sample, unless the primary key bounds that query.
+// isSequenceBehind says whether an unpublished row has a number above the sequence's current value.
+// It checks only a sample if columns are missing or a full search would be costly. That is so for
+// claims by shard on an unused or unindexed table, and in a periodic check that cannot search by
+// the primary key.
 func isSequenceBehind(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
 	isBounded := f.Mapping.ByShard() && !numbersMayRepeat(f.Mapping)
 	isAffordable := isBounded || !f.Caller.IsPeriodic()
@@ -243,8 +244,8 @@ func numbersMayRepeat(m outbox.Mapping) bool {
 	return m.Order() != m.ID || (m.ByShard() && m.PartitionKey != "")
 }
 
-// renumbersAll says whether a repair gives every unpublished row a new number, and not only the
-// late ones. Where numbers may repeat, a low one can belong to an old row as well as to a new one.
+// renumbersAll says whether a repair must renumber all unpublished rows, and not only those
+// inserted since the sequence fell behind. If numbers can repeat, they do not tell the two apart.
 func renumbersAll(m outbox.Mapping) bool { return m.ByShard() && numbersMayRepeat(m) }
 
 // canRenumber says whether a statement can repair the rows' numbers. That needs each row's time of

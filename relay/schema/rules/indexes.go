@@ -15,8 +15,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
-// Indexes reports each index that relays need and the table lacks. It asks the database only for
-// free names.
+// Indexes reports each index that relays need and the table lacks. It queries the database only to
+// choose index names that are not taken yet.
 func Indexes(ctx context.Context, db *facts.Session, f facts.Facts) (found []Finding, _ error) {
 	statements, err := ddl.CreateIndexes(ctx, db, f, f.MissingIndexes)
 	if err != nil {
@@ -52,9 +52,9 @@ func indexFinding(f facts.Facts, wanted sqlstore.Index, statements []string) Fin
 	return found
 }
 
-// KeyLength advises claims in rows to replace indexes on the key itself, in two findings: schema
-// apply builds the new ones, and the user drops the old ones when no relay of an older version
-// needs them.
+// KeyLength warns of indexes on the unhashed event key, which make inserts of long keys fail. The
+// fix has two steps, each a finding: schema apply builds indexes on the key's hash, and the user
+// drops the old ones once no older relay needs them.
 func KeyLength(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	limiting, err := limitingIndexes(ctx, db, f)
 	if len(limiting) == 0 {
@@ -65,7 +65,7 @@ func KeyLength(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding
 		Message: "indexes on the key itself reject the application's INSERT of a key beyond about 2,700 bytes: " + list(limiting),
 		Advice:  "drop them once the indexes on the hash are built and all relays run this version",
 	}
-	if !f.Relation.IsPartition { // There they may be parts of the root's indexes.
+	if !f.Relation.IsPartition { // A partition's index may belong to a parent index, and cannot be dropped alone.
 		for _, name := range limiting {
 			drop.Statements = append(drop.Statements, ddl.DropIndex(f, name))
 		}
@@ -108,7 +108,7 @@ func limitingIndexes(ctx context.Context, db *facts.Session, f facts.Facts) (nam
 	return names, nil
 }
 
-// VirtualKey warns of a key that each claim must compute.
+// VirtualKey warns if the event key is a virtual generated column, which each claim must compute.
 func VirtualKey(f facts.Facts) []Finding {
 	if !f.Use.Order.ByKey || f.Layout.Columns[f.Mapping.Key].Virtual == "" {
 		return nil
@@ -121,8 +121,8 @@ func VirtualKey(f facts.Facts) []Finding {
 	}}
 }
 
-// Plans explains the relay's statements with its role and settings. It skips a statement that lacks
-// its index or cannot run.
+// Plans runs EXPLAIN on the relays' statements, and warns if one would scan or sort the table
+// instead of using an index. It skips statements that lack their index or cannot run.
 func Plans(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	var unsuitable []string
 	for _, p := range f.StoreSQL().PlanChecks(f.Layout) {

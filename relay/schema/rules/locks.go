@@ -59,12 +59,13 @@ const (
 	// lockPatience is how long a lock must last to be reported. Relays lock records all the time,
 	// and a healthy settle may itself wait 2 s for a lock.
 	lockPatience = 3 * time.Second
-	// lockReadInterval is the time between two readings. Under load the second one usually ends the
-	// check.
+	// lockReadInterval is the time between two queries for locks. The locks of healthy relays are
+	// usually gone by the second query, which ends the check.
 	lockReadInterval = 250 * time.Millisecond
 )
 
-// journalLock is a row of check_journal_locks.sql. PID is 0 for a prepared transaction.
+// journalLock is a transaction that locks the journal, as read by check_journal_locks.sql. PID is 0
+// for a prepared transaction.
 type journalLock struct {
 	Transaction                     string
 	LocksTable, WaitsForStandby     bool
@@ -73,8 +74,8 @@ type journalLock struct {
 	Role, Application, PreparedName string
 }
 
-// lastingLocks returns the locks that every reading within lockPatience shows. It does not ask how
-// old a transaction is, which a role sees only for its own sessions.
+// lastingLocks returns the locks on the journal that are held for all of lockPatience. It polls,
+// because PostgreSQL hides the age of other roles' transactions.
 func lastingLocks(ctx context.Context, db *facts.Session, f facts.Facts) (locks []journalLock, err error) {
 	var lockers []string
 	var firstReadAt time.Time

@@ -85,8 +85,9 @@ func AuditTable(f facts.Facts) (all []Finding) {
 	return all
 }
 
-// DestinationTable warns a protected fleet that cannot record its destination. The owner needs no
-// finding, because Apply creates the table for every fleet.
+// DestinationTable warns if destination protection is on, but relays cannot use the table that
+// records where the outbox is published to. Apply needs no such finding, because it always plans
+// that table.
 func DestinationTable(f facts.Facts) []Finding {
 	const purpose = ", which records the fleet's destination: another fleet can publish the outbox to another topic"
 	table := f.Destinations

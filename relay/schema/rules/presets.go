@@ -37,17 +37,17 @@ func presetMismatch(f facts.Facts, preset, trait, alternative string) []Finding 
 	}}
 }
 
-// isQueueTable says whether the table looks like that of preset Queue. A table with a claim column
-// of the mapping does not, because it merely lacks the other claim columns.
+// isQueueTable says whether the table looks like that of preset Queue. It is false if the mapped
+// status or lease column exists, which suggests an incomplete table for claims in rows.
 func isQueueTable(f facts.Facts) bool {
 	_, missing := countColumns(f, settings.PresetQueue.Mapping())
 	hasClaimColumn := f.HasColumn(f.Mapping.Status) || f.HasColumn(f.Mapping.LeaseUntil)
 	return missing == 0 && !hasClaimColumn && fittingPresetInRows(f) == ""
 }
 
-// fittingPresetInRows returns the preset that is most like the table, of those whose claim columns
-// the table has, or "". A status column alone says nothing, because an application may keep one of
-// its own.
+// fittingPresetInRows returns the preset with claims in rows that best matches the table, or "".
+// The table must have that preset's status, lease, and generation or token columns. A status column
+// alone could be the application's.
 func fittingPresetInRows(f facts.Facts) (best string) {
 	var bestScore int
 	for _, name := range settings.Presets() {
@@ -75,9 +75,8 @@ func countColumns(f facts.Facts, m outbox.Mapping) (present, missing int) {
 }
 
 // isMovedToShards says whether the user has deliberately switched a table from claims in rows to
-// claims by shard. Signs of adoption can be left over from another table or mapping, so they count
-// only if the state columns also suit claims by shard. In a preset with claims in rows, they do so
-// only after the user has changed them.
+// claims by shard. Mapping the status to "" proves it. Weaker signs, such as an adoption record,
+// may be stale, so they count only if the user has also altered the columns to pass StateColumns.
 func isMovedToShards(f facts.Facts, hasChosenRows bool) bool {
 	if f.Use.OmitsStatus {
 		return true

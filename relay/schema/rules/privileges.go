@@ -24,7 +24,7 @@ func SelectGrant(f facts.Facts) []Finding {
 	}}
 }
 
-// DeleteGrant blocks if a settle deletes rows and the role may not.
+// DeleteGrant blocks if relays must delete rows as they publish them, and their role lacks DELETE.
 func DeleteGrant(f facts.Facts) []Finding {
 	if !f.DeletesAtOnce() || f.Relation.MayDelete {
 		return nil

@@ -105,9 +105,9 @@ func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fin
 	}}, nil
 }
 
-// VanishingRows detects an application written for CDC, which inserts and deletes a row in one
-// transaction. A poller never sees such rows. last are comparable counters of the previous check,
-// or nil.
+// VanishingRows detects an application written for change data capture, which inserts and deletes a
+// row in one transaction, so that relays never see it. last holds the table's row counters at the
+// previous check, or is nil if there are none to compare with.
 func VanishingRows(last *facts.Counters) Query {
 	return func(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 		relaysDelete := f.Use.Retention != nil && !f.Queue.NeverPublished

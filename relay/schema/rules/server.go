@@ -93,8 +93,8 @@ func MissingStandby(f facts.Facts) []Finding {
 }
 
 // ConnectionLimit blocks if the role or the database allows fewer connections than a relay needs.
-// Only a user's check runs it: that check needs just one connection, whereas a relay runs into the
-// limit by itself.
+// It is for the command schema check, which uses one connection and would otherwise pass. A relay
+// notices the limit when it connects.
 func ConnectionLimit(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	if f.Use.Pooling == settings.PoolingTransaction {
 		return nil, nil
@@ -121,7 +121,8 @@ type SnapshotAge struct {
 	Seconds      float64
 }
 
-// snapshotHolder is a row of check_old_snapshots.sql.
+// snapshotHolder is a session, slot or prepared transaction that holds back VACUUM, as read by
+// check_old_snapshots.sql.
 type snapshotHolder struct {
 	Kind, Name   string
 	Transactions int64

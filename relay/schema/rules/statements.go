@@ -69,8 +69,8 @@ func severityOf(f facts.Facts, r facts.Refusal) Severity {
 	return Warning
 }
 
-// explainRefusal returns a finding with the code of the cause, and with what the server's error
-// does not say.
+// explainRefusal builds the finding for a refused statement. If the cause is a replica identity or
+// row security, it adds the specific code and fix.
 func explainRefusal(ctx context.Context, db *facts.Session, f facts.Facts, r facts.Refusal) (Finding, error) {
 	found := Finding{
 		Code: problem.StatementRefused, Severity: severityOf(f, r),
@@ -122,8 +122,8 @@ func untried(contention error) []Finding {
 	}}
 }
 
-// UpdateRules blocks claims by shard, because a rule either discards the relay's UPDATE or makes
-// PostgreSQL refuse its WITH clause.
+// UpdateRules blocks claims by shard if the table has a rewrite rule (CREATE RULE) on UPDATE. Such
+// a rule either discards the relay's UPDATE or makes PostgreSQL refuse its WITH clause.
 func UpdateRules(f facts.Facts) (found []Finding) {
 	for _, name := range f.UpdateRules {
 		found = append(found, Finding{

@@ -181,8 +181,8 @@ func Truncation(f facts.Facts) []Finding {
 	}}
 }
 
-// ReplicaIdentity blocks claims by shard on a table whose publication makes PostgreSQL refuse every
-// settle.
+// ReplicaIdentity blocks claims by shard if the table is logically replicated but has no replica
+// identity. PostgreSQL then refuses the relays' updates and deletes.
 func ReplicaIdentity(f facts.Facts) []Finding {
 	var names []string
 	for _, table := range f.WithoutReplicaIdentity {

@@ -30,9 +30,9 @@ func UpdateTriggers(f facts.Facts) []Finding {
 	}}
 }
 
-// RefusingTriggers tries the row triggers of the UPDATEs that record an event as published. They
-// fire only for a real row, so relays leave this to the user's check. It only warns, because other
-// rows may fare better.
+// RefusingTriggers marks one waiting row as published and rolls that back, to see whether a row
+// trigger rejects it. Only a user's check does this, because it writes to a real event. A rejection
+// is only a warning, because the trigger may accept other rows.
 func RefusingTriggers(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	if len(f.MissingIndexes) > 0 || len(f.Related.UpdateTriggers) == 0 {
 		return nil, nil
@@ -78,8 +78,8 @@ func untriedTriggers(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 	}}, nil
 }
 
-// writtenRow is the row that the previous check_trial_row.sql has written. xmin tells it from those
-// of other partitions.
+// writtenRow is the SQL condition for the row that check_trial_row.sql has just updated. It also
+// compares xmin, because a ctid is unique only within one partition.
 const writtenRow = "ctid = NULLIF(current_setting('relayfleet.trial_row', true), '')::tid AND xmin = pg_current_xact_id_if_assigned()::xid"
 
 func rowTrial(f facts.Facts) []postgres.Read {

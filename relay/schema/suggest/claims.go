@@ -86,8 +86,8 @@ func (g *guesser) mapDue(s state, usable *Column) {
 }
 
 func (g *guesser) guessRowClaims(s state) {
-	// Only a table with a lease of its own is made for claims. Elsewhere, the application might not
-	// know a claimed status.
+	// Use an "in progress" status only if the table already has a lease column. Otherwise the
+	// application may not expect that status.
 	lease := g.pick(leaseNames, (*Column).isTime, (*Column).startsNull)
 	var generation, due, failedAt *Column
 	if lease != nil {
@@ -179,8 +179,8 @@ func (g *guesser) guessRetention(s state) {
 }
 
 var (
-	// localNow is a default that gives a column without a zone the local time of the inserting
-	// session.
+	// localNow matches defaults such as now(), which store the session's local time in a timestamp
+	// without time zone.
 	localNow = regexp.MustCompile(`^(?:(?:now|(?:clock|statement|transaction)_timestamp)\(\)|` +
 		`(?:CURRENT_TIMESTAMP|LOCALTIMESTAMP)(?:\(\d\))?)$`)
 	utcZone = regexp.MustCompile(`(?i)^(?:etc/)?(?:utc|uct|gmt|universal|zulu)?0?$`)

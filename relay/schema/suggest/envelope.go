@@ -13,8 +13,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
-// The names of an envelope's members. They are stricter than those of columns: many events have
-// "data" and "metadata", and their consumers expect both.
+// These patterns match the members of an envelope, a JSON object that wraps the real payload with
+// its headers or topic. They are stricter than those for columns, because many ordinary payloads
+// have "data" and "metadata", and must be sent whole.
 var (
 	bodyMembers    = words(`payload|body|value|message|data|content`)
 	headersMembers = words(`headers?`)
@@ -25,8 +26,8 @@ var (
 const unpackAdvice = "Generated columns unpack it: run this and suggest again. " +
 	"It rewrites the table, and an INSERT fails from then on if the column is not JSON."
 
-// findEnvelope returns a question if the payload column does not seem to be the record's value, and
-// SQL that would help.
+// findEnvelope detects a payload that is wrapped together with metadata, or a key that is stored in
+// the headers. It returns a question for the user and, if possible, SQL that extracts the parts.
 func (g *guesser) findEnvelope(payload, headers, key *Column) (question string, sql []string) {
 	name := scalar(payload.Name)
 	if what := g.opaqueFormat(payload); what != "" {
@@ -138,8 +139,8 @@ func isBase64Text(jsonValue string) bool {
 	return err == nil
 }
 
-// commonMember returns a member with one of the names that every sampled value of the column has,
-// or "".
+// commonMember returns the name of a JSON member that matches n and occurs in every sampled value
+// of the column, or "".
 func commonMember(c *Column, n names) string {
 	if c == nil || len(c.values()) == 0 {
 		return ""

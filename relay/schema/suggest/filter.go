@@ -35,7 +35,8 @@ func (g *guesser) guessFilter() {
 	g.add(e)
 }
 
-// knownValues are the values of a column by its definition and in the sample.
+// knownValues returns the distinct values that occur in a column's sample, its default, or a
+// declaration such as an enum.
 func knownValues(c *Column) []string {
 	values := slices.Concat(c.Declared, c.values(), []string{c.defaultValue()})
 	slices.Sort(values)

@@ -110,8 +110,8 @@ func (g *guesser) mapOrOmit(role string, c *Column, why string) {
 	g.mapColumn(role, c, why)
 }
 
-// mapOrAdd maps the role to the column relay_OWNNAME if that exists, or else to c. If c is nil too,
-// it names the former for schema apply to add.
+// mapOrAdd maps the role to the first column that exists: relay_<ownName>, then c. If neither does,
+// it maps relay_<ownName>, which schema apply will add.
 func (g *guesser) mapOrAdd(role string, c *Column, ownName, why string) {
 	c = cmp.Or(g.own(ownName), c)
 	switch c {

@@ -28,7 +28,8 @@ func (g *guesser) guessIdentity() *Column {
 	return id
 }
 
-// checkPartitionKeys refuses a table whose rows change their identity when they are published.
+// checkPartitionKeys refuses a table that is partitioned by its status or "published" column.
+// Relays find a row by its id and partition key, so that key must not change.
 func (g *guesser) checkPartitionKeys(s state) error {
 	for _, c := range []*Column{s.status, s.mark} {
 		if c != nil && slices.Contains(g.table.PartitionKeys, c.Name) {
@@ -92,7 +93,8 @@ func (g *guesser) requireUniqueID() *Column {
 	return id
 }
 
-// guessSequence maps the number that orders events, unless the id is one.
+// guessSequence maps the column that orders events. An id that rises with every insert needs no
+// such entry, except with preset Debezium.
 func (g *guesser) guessSequence(id *Column) {
 	isRising := func(c *Column) bool { return c.Rising && c.NotNull && c.isInteger() }
 	if !isRising(id) {

@@ -38,7 +38,8 @@ func (g *guesser) guessMark(s state) {
 	}
 }
 
-// zeroTimeAge is the age, in seconds, of the end of 1970. An earlier time stands for none.
+// zeroTimeAge returns the seconds since the end of 1970. An older timestamp is taken as a
+// placeholder for "not set", such as Go's zero time.
 func (g *guesser) zeroTimeAge() float64 {
 	return g.table.ReadAt.Sub(time.Date(1971, time.January, 1, 0, 0, 0, 0, time.UTC)).Seconds()
 }
@@ -78,7 +79,8 @@ func (g *guesser) guessWithoutMark(s state) {
 	}
 }
 
-// historyAge is the age from which a row may be history and not backlog.
+// historyAge is the age from which a row may have been published long ago, instead of still
+// waiting.
 const historyAge = time.Hour
 
 const unusedMark = "No sampled row is marked as published, although some are old. " +

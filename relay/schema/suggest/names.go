@@ -21,11 +21,12 @@ func squash(name string) string {
 	}, name)
 }
 
-// names are patterns for the squashed names of one role, the most telling first.
-// They are compiled at their first use, because that takes 2 MB and relays never need them.
+// names holds the patterns that recognize one kind of name, the best match first. They apply to the
+// result of squash, and are compiled lazily, because that takes 2 MB and relays never need them.
 type names []func() *regexp.Regexp
 
-// The words that may surround the telling part of a name.
+// These patterns match filler around the main word of a name, such as "event" and "at" in
+// event_sent_at.
 const (
 	subject    = `(?:outbox|outgoing|integration|domain|event|evt|message|msg|record|kafka|job|notification)`
 	timePrefix = `(?:is|has|was|been|date|time|dt|ts|utc|when)`
@@ -56,7 +57,8 @@ func (n names) match(name string) bool { return n.rank(name) >= 0 }
 
 const encoded = `(?:json|data|text|bytes|blob|raw|string|bag|map)?`
 
-// The names of what a record is made of.
+// These patterns recognize, by name, the columns that make up a Kafka record: its id, payload, key,
+// headers and topic.
 var (
 	idNames      = nouns(`id|pk`, `uuid|guid|identifier`)
 	eventIDNames = nouns(`(?:event|evt|message|msg)(?:id|uuid|guid|identifier)`, `uuid|guid|ulid|uid`,
@@ -68,14 +70,14 @@ var (
 	headerNames = nouns(`headers?`+encoded, `meta(?:data)?`+encoded,
 		`(?:trace|tracing)?context`+encoded+`|(?:properties|attributes)`+encoded)
 	topicNames = nouns(`(?:destination|target)?topic(?:name)?`, `destination(?:name|address)?`)
-	// routeNames are topics in some tables, and something else in others.
+	// routeNames match columns such as "channel", which hold the topic only in some tables.
 	routeNames = nouns(`(?:channel|stream|exchange)(?:name)?|routingkey|subject`)
 	bareName   = words(`name`)
 	typeNames  = surrounded(subject+"*", "", []string{
 		`type(?:name)?|kind`,
 		subject + `(?:name|class(?:name)?)|payload(?:type|class)|class(?:name)?|event|action`,
 	})
-	// contextNames travel with an event, so they become headers.
+	// contextNames match correlation and trace ids, which are suggested as Kafka headers.
 	contextNames     = nouns(`(?:correlation|causation|conversation)id|trace(?:parent|state)`)
 	traceNames       = words(`.*(?:trac(?:e|ing)|span).*(?:context|ctx)`)
 	contentTypeNames = nouns(`(?:data|payload)?(?:content|mime|media)type`)
@@ -84,7 +86,8 @@ var (
 	recipientNames = nouns(`(?:listener|handler|subscriber|subscription|consumer|queue|transport)(?:id|name)?`)
 )
 
-// The names of a row's state.
+// These patterns recognize, by name, the columns that track a row's progress, such as its status,
+// attempts and time of publication.
 var (
 	statusNames = nouns(`(?:send|sending|publish|publishing|publication|delivery|dispatch|processing|process)?` +
 		`(?:status|state)(?:name|code|id)?`)

@@ -35,8 +35,8 @@ func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) 
 	return key != nil, nil
 }
 
-// holdsObjects reports whether each sampled value is a JSON object, or what encoders write for no
-// headers.
+// holdsObjects reports whether each sampled value is a JSON object or stands for "no headers": [],
+// null or an empty string.
 func holdsObjects(c *Column) bool {
 	return all(c.values(), func(v string) bool {
 		v = strings.TrimSpace(v)
@@ -55,8 +55,8 @@ func (g *guesser) guessPayload(headers, key *Column) error {
 		g.mapColumn("payload", c, "Generated for relays. It is the record's value.")
 		return nil
 	}
-	// An unreadable payload must not be replaced by a lesser match, such as a column that names the
-	// event.
+	// Fail if the best-named payload column has an unsupported type. The next best match could be
+	// the wrong column, such as one that holds the event's name.
 	if found := g.candidates(payloadNames); len(found) > 0 {
 		isIDOrLabel := found[0].isInteger() || found[0].Type == "enum"
 		if !serves("payload")(found[0]) && !isIDOrLabel {

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Output says what to write beside the guesses.
+// Output selects the kind of YAML file, and holds its content other than the guessed settings.
 type Output struct {
 	// Resource asks for an OutboxRelay instead of a settings file.
 	Resource bool

@@ -9,9 +9,11 @@ import (
 type state struct {
 	// status is the status column. A boolean counts as one if true means that the row waits.
 	status *Column
-	// mark is set on published rows: the flag, or else sentTime.
+	// flag is a boolean and sentTime a timestamp that is set on published rows. mark is the column
+	// to rely on: relay_sent_at if it exists, else flag, else sentTime.
 	mark, flag, sentTime *Column
-	// rivals are other columns that look like a mark and are set on rows that lack the mark.
+	// rivals are other columns that seem to mean "published", and are set in rows where mark is
+	// not.
 	rivals  []*Column
 	created *Column
 	// due is the time from which a row may be sent. delays says that the application uses it to
@@ -83,7 +85,8 @@ func (g *guesser) findStatus(mark *Column) *Column {
 		return c
 	}
 	isCode := func(c *Column) bool { return c.isText() || c.isInteger() || c.Type == "enum" }
-	// Rows that wait with NULL as their status would never be claimed, so the mark serves better.
+	// Reject a status column that is NULL in unpublished rows, because relays would never claim
+	// those.
 	isFilled := func(c *Column) bool {
 		if mark == nil {
 			return true

@@ -120,8 +120,8 @@ func isFlag(c *Column) bool {
 	return len(values) > 0 && all(values, isFlagValue)
 }
 
-// statusEvidence reads the meaning of a column's values from their words, the default, and the mark
-// of sampled rows.
+// statusEvidence infers what each value of a status column means. It uses the value's wording, the
+// column's default, and whether another column marks rows with that value as published.
 type statusEvidence struct {
 	column *Column
 	state  state
@@ -196,7 +196,8 @@ func (e statusEvidence) flagStatuses() (statuses, bool) {
 	return statuses{ready: best(knownValues(c), falseWords), sent: best(knownValues(c), trueWords)}, true
 }
 
-// doubt says why the guess could publish history or leave events behind, or is empty.
+// doubt explains why the guessed statuses could make relays republish old rows or miss events. It
+// returns "" if they seem safe.
 func (e statusEvidence) doubt(s statuses) string {
 	others := where(e.column.distinctValues(), func(v string) bool { return !s.has(v) && !e.isMarked(v) })
 	unknown := where(others, func(v string) bool { return !isStatusWord(v) })

@@ -7,7 +7,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
-// Suggestion is the proposed settings of one table.
+// Suggestion holds the proposed settings for one table.
 type Suggestion struct {
 	Table   outbox.Table
 	Entries []Entry
@@ -45,7 +45,8 @@ func (s Suggestion) Open() []Entry {
 	return where(s.Entries, func(e Entry) bool { return e.Kind != Guessed })
 }
 
-// Comment is Why, after a label if the entry needs the user.
+// Comment returns the entry's YAML comment: Why, prefixed with ANSWER or RUN FIRST if the user must
+// act.
 func (e Entry) Comment() string {
 	return map[Kind]string{Question: "ANSWER " + e.Key + ": ", Prerequisite: "RUN FIRST: "}[e.Kind] + e.Why
 }

@@ -33,7 +33,7 @@ type Table struct {
 // Column is a column's definition and its values in the sample.
 type Column struct {
 	Name string
-	// Type is as in outbox.Column.
+	// Type is the name of the PostgreSQL type, spelled as in outbox.Column.
 	Type    string
 	NotNull bool
 	// Default is the expression of the default or of a generated column.
@@ -65,7 +65,7 @@ func (t Table) sampledRows() int {
 	return len(t.Columns[0].Sample)
 }
 
-// serves returns a test of whether relays support a column's type in a role.
+// serves returns a test of whether a column's type suits a role in the mapping, such as "payload".
 func serves(role string) func(*Column) bool {
 	return func(c *Column) bool { return slices.Contains(outbox.SupportedTypes(role), c.Type) }
 }
