@@ -1,5 +1,5 @@
-// Package admission checks manifests without a cluster, with the CRDs and the libraries by which an
-// API server admits them, and with the rules by which the operator accepts their settings.
+// Package admission validates manifests without a cluster. It checks them against the CRDs with the
+// API server's own libraries, and then validates the relay settings as the operator would.
 package admission
 
 import (
@@ -46,7 +46,7 @@ func (d document) check(ctx context.Context, kinds []kind) (valid []string, err 
 		return nil, nil
 	}
 	if err := settings.CheckSpaces(d.text); err != nil {
-		return nil, err // Further problems would only be its effects.
+		return nil, err // Bad white space would cause misleading follow-up errors.
 	}
 	duplicates := d.duplicateKeys()
 	problems := []error{duplicates}

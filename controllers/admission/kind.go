@@ -74,8 +74,8 @@ func compile(versionSchema *apiextensionsv1.JSONSchemaProps) (k kind, err error)
 	return k, err
 }
 
-// check takes the steps of an API server that creates the object with strict field validation, and
-// then the operator's check of the settings. It changes the object.
+// check validates the object as an API server does on a create with strict field validation, and
+// then validates its relay settings. It modifies the object, for example by applying defaults.
 func (k kind) check(ctx context.Context, object *unstructured.Unstructured) (problems []string) {
 	meta, unknown, err := readMetadata(object)
 	if err != nil {

@@ -11,15 +11,15 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// checkSettings finds what would make the fleet Stalled with reason SettingsInvalid. It skips the
-// fields of the spec that a known problem mentions: it would name their mistake again, and quote
-// their values.
+// checkSettings returns the errors for which the operator would report SettingsInvalid. It skips
+// spec fields that already have an error in known, because a second error would repeat the mistake
+// and might quote the field's value.
 func checkSettings(object *unstructured.Unstructured, known []string) (problems []string) {
 	spec, hasSpec := object.Object["spec"].(map[string]any)
 	delete(spec, "pod") // It holds no settings, and a quantity with a long exponent takes minutes to parse.
 	var relay v1alpha1.OutboxRelay
 	if !hasSpec || runtime.DefaultUnstructuredConverter.FromUnstructured(spec, &relay.Spec) != nil {
-		return nil // The schema's check has named the field.
+		return nil // Validation against the CRD has already reported this.
 	}
 	_, err := resources.RenderSettings(&relay)
 	if err == nil {

@@ -19,12 +19,12 @@ const (
 	maxTotal      = 1 << 60
 	maxDetails    = 16
 	maxPartitions = 1_000_000
-	// maxMillis is the longest allowed lease.
+	// maxMillis bounds reported durations. It is one hour, the longest allowed lease.
 	maxMillis = 3_600_000
 )
 
-// detailName matches a mapping field name or a fleet tag. These untrusted strings are copied into
-// the status.
+// detailName matches the details that a relay may attach to a problem, such as "password" or a
+// field of spec.mapping. Details are untrusted, and are copied into the status.
 var detailName = regexp.MustCompile(`^[a-z0-9][a-zA-Z0-9_]{0,62}$`)
 
 // clamp restricts an untrusted report to known codes and bounded numbers.
@@ -76,7 +76,8 @@ func clampHealth(h report.Health) report.Health {
 	return report.Health{Code: h.Code, Details: ClampDetails(h.Details), ForSeconds: min(max(0, h.ForSeconds), maxAgeSeconds)}
 }
 
-// ClampDetails keeps the untrusted details that are plain names.
+// ClampDetails sanitizes the details that a relay has attached to a problem. It keeps at most
+// maxDetails distinct identifiers, such as "password", and drops any other text.
 func ClampDetails(reported []string) (details []string) {
 	for _, detail := range reported {
 		if detailName.MatchString(detail) && len(details) < maxDetails && !slices.Contains(details, detail) {

@@ -11,7 +11,8 @@ import (
 )
 
 // fairLimiter limits concurrent requests. The next permit goes to the namespace, and then the
-// fleet, with the least recent request time. Slow relays therefore cannot starve fast ones.
+// fleet, whose recent requests took the least time in total. Slow relays therefore cannot starve
+// fast ones.
 type fairLimiter struct {
 	mu   sync.Mutex
 	free int
@@ -30,8 +31,8 @@ func newFairLimiter(permits int) *fairLimiter {
 	return &fairLimiter{free: permits, waiting: map[tenant][]chan struct{}{}, usage: map[tenant]time.Duration{}}
 }
 
-// acquire waits for a permit. The full timeout is charged up front, so a burst of requests loses
-// priority immediately.
+// acquire waits for a permit. Once granted, the request counts as taking the full readTimeout until
+// release corrects that. A tenant with many open requests thus loses priority at once.
 func (l *fairLimiter) acquire(t tenant) {
 	granted := make(chan struct{})
 	l.mu.Lock()
@@ -41,7 +42,7 @@ func (l *fairLimiter) acquire(t tenant) {
 	<-granted
 }
 
-// release returns a permit and refunds the unused time.
+// release returns a permit, and replaces the assumed duration of the request with the real one.
 func (l *fairLimiter) release(t tenant, usage time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

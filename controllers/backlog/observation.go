@@ -18,10 +18,11 @@ type Observation struct {
 	At time.Time
 	// Running is the number of running relays at that poll.
 	Running int
-	// Starting counts those of them whose container is starting or restarting, and Ready the others
-	// that pass their readiness probe.
+	// Starting counts the running relays whose container is starting or restarting. Ready counts
+	// those that are past that stage and pass their readiness probe.
 	Starting, Ready int
-	// Unpolled is the number of running relays outside the recently polled subsets.
+	// Unpolled counts the running relays that were not polled recently. In a large fleet, each poll
+	// asks only some of the relays.
 	Unpolled int
 	// Failure is the most severe error of the relays' last polls, or nil.
 	Failure error
@@ -100,7 +101,8 @@ func (o Observation) Versions() string {
 	return strings.Join(versions[:min(len(versions), 3)], ", ")
 }
 
-// Limits returns the table limits reported by any relay, sorted.
+// Limits returns the capabilities that any relay finds missing in the table, sorted. For example,
+// "failed" means that the table has no FAILED status.
 func (o Observation) Limits() []string {
 	var limits []string
 	for _, a := range o.Responses {
@@ -185,7 +187,7 @@ func (o Observation) Busy() (total report.Busy, longestMillis int64, known bool)
 	return report.Busy{Millis: total.Millis * all / number, Published: total.Published * all / number}, longestMillis, true
 }
 
-// Spares counts the healthy relays that wait without shards.
+// Spares counts the healthy relays that own no shards and stand by to take some over.
 func (o Observation) Spares() (spares int32) {
 	for _, a := range o.Responses {
 		if a.Report.IsSpare && isHealthy(a.Report) {
@@ -201,7 +203,8 @@ func (o Observation) Spares() (spares int32) {
 const minRateLimitedMillis = 5000
 
 // RateLimited reports whether the fleet has used up its rate limit lately. The relays share the
-// limit, so one that waits is proof. In an outage the limit is not what delays events.
+// limit, so it is enough that one of them had to wait. Unhealthy relays are ignored, because their
+// events are delayed by an outage and not by the limit.
 func (o Observation) RateLimited() bool {
 	return slices.ContainsFunc(o.Responses, func(a Response) bool {
 		return isHealthy(a.Report) && a.Report.RateLimitedMillis >= minRateLimitedMillis

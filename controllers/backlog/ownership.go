@@ -29,8 +29,8 @@ func (o Observation) Ownership(code problem.Code) (found report.Ownership) {
 	return found
 }
 
-// IgnoresDestination is true if the relays that own the table are all of a version that cannot
-// protect a destination.
+// IgnoresDestination reports whether the fleet owns its table, but all its relays are too old to
+// support spec.destination.protect. Such relays send no Ownership in their reports.
 func (o Observation) IgnoresDestination() (ignores bool) {
 	for _, a := range o.Responses {
 		if a.Report.Ownership != nil {
@@ -82,7 +82,8 @@ func clampOwnership(o report.Ownership) *report.Ownership {
 	return &o
 }
 
-// ClampRefusal leaves out each part of an untrusted refusal that is not a plain name.
+// ClampRefusal sanitizes a report that the table is reserved for another Kafka cluster or topic. It
+// blanks every name that is not safe to quote in the status.
 func ClampRefusal(r report.Refusal) report.Refusal {
 	return report.Refusal{Refusing: clampDestination(r.Refusing), Own: clampDestination(r.Own)}
 }

@@ -22,7 +22,8 @@ import (
 // A restore from a backup and `kubectl delete --cascade=orphan` both leave children
 // without an owner reference. The resource of the same name adopts them.
 
-// AdoptNamed adopts the child of that name, if it is the owner's orphan.
+// AdoptNamed reads the object with the given name and passes it to Adopt. A missing object is not
+// an error.
 func (a *Applier) AdoptNamed(ctx context.Context, owner client.Object, name string, object client.Object) error {
 	if err := a.client.Get(ctx, client.ObjectKey{Namespace: owner.GetNamespace(), Name: name}, object); err != nil {
 		return client.IgnoreNotFound(err)
@@ -30,7 +31,7 @@ func (a *Applier) AdoptNamed(ctx context.Context, owner client.Object, name stri
 	return a.Adopt(ctx, owner, object)
 }
 
-// AdoptSettings adopts the ConfigMaps whose name is prefix and a hash.
+// AdoptSettings adopts the owner's orphaned settings ConfigMaps, which are named <prefix><hash>.
 func (a *Applier) AdoptSettings(ctx context.Context, owner client.Object, prefix string) error {
 	var list corev1.ConfigMapList
 	err := a.client.List(ctx, &list, client.InNamespace(owner.GetNamespace()), client.MatchingLabels(resources.ChildLabels(owner)))
@@ -45,7 +46,8 @@ func (a *Applier) AdoptSettings(ctx context.Context, owner client.Object, prefix
 	return err
 }
 
-// Adopt makes owner the controller of its orphan, and leaves any other object alone.
+// Adopt makes owner the controller of an orphan: an object that has the labels of owner's children
+// but no controller. Any other object is left alone.
 func (a *Applier) Adopt(ctx context.Context, owner, object client.Object) error {
 	if !resources.IsOrphanOf(owner, object) {
 		return nil
@@ -87,8 +89,9 @@ func (a *Applier) checkNotDeleted(ctx context.Context, owner client.Object) erro
 	return nil
 }
 
-// reclaimFields takes a Deployment's fields back from a tool that restored it without its
-// managed fields. Otherwise a label or a limit that leaves the spec would stay in the pods.
+// reclaimFields makes the operator the field manager of a Deployment that a backup tool has
+// restored. Server-side apply removes only fields that the operator manages, so a label that the
+// user deletes from the spec would otherwise stay on the pods.
 func reclaimFields(object client.Object) error {
 	if _, isDeployment := object.(*appsv1.Deployment); !isDeployment {
 		return nil

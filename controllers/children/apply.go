@@ -127,7 +127,8 @@ func (a *Applier) Find(ctx context.Context, key types.NamespacedName, object cli
 	return false, nil
 }
 
-// EnsureOwner adopts the owner's orphan, and refuses an object that is not the owner's.
+// EnsureOwner adopts the object if it is orphaned. It returns an error if the object still does not
+// belong to owner, or is being deleted.
 func (a *Applier) EnsureOwner(ctx context.Context, owner, object client.Object) error {
 	if err := a.Adopt(ctx, owner, object); err != nil {
 		return err
@@ -153,8 +154,8 @@ func (a *Applier) isApplied(id childID, configHash string, object client.Object)
 	return a.applied[id] == appliedState{configHash, string(object.GetUID()), editVersion(object)}
 }
 
-// remember records the result of a write, and reports whether it differs from the previous one. It
-// does not if a stale cache has caused the same write again.
+// remember records the result of a write, and reports whether it differs from the previous one. The
+// result is the same when a stale cache has made the operator repeat a write.
 func (a *Applier) remember(id childID, configHash string, object client.Object) (isNew bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -174,14 +175,15 @@ func (a *Applier) Forget(namespace, base string) {
 	}
 }
 
-// isChildName reports whether name is base, or starts with base and a hyphen. It may be true for a
-// child of another resource too, which then costs one write that changes nothing.
+// isChildName reports whether name is base, or starts with base and a hyphen. It can also match
+// another resource's child. That is harmless: the child is just applied once more.
 func isChildName(name, base string) bool {
 	return name == base || strings.HasPrefix(name, base+"-")
 }
 
-// editVersion returns a value that changes with each edit by a user. The resource version also
-// changes with the status, and the generation misses labels and annotations.
+// editVersion returns a value that changes when the object is edited, but not when its status
+// changes. resourceVersion would change with the status too, and generation alone would miss edits
+// of labels and annotations.
 func editVersion(object client.Object) string {
 	switch object.(type) {
 	case *appsv1.Deployment, *policyv1.PodDisruptionBudget, *batchv1.Job:

@@ -18,20 +18,22 @@ import (
 
 // A resource's author cannot read the operator's log, so conditions quote the API server.
 
-// maxRefusalLength limits the text that a condition quotes from the API server. It leaves room for
-// a policy's text behind the names of the policy and its binding.
+// maxRefusalLength limits the text that a condition quotes from the API server. It is generous
+// because an admission policy's explanation comes last, after the names of the policy and its
+// binding.
 const maxRefusalLength = 900
 
 var (
-	// denial matches the error text of a refusal by a webhook, a ValidatingAdmissionPolicy or a quota.
-	// The status code would not do, because the first two can choose it.
+	// denial matches the error text of a refusal by a webhook, a ValidatingAdmissionPolicy or a
+	// quota. The HTTP status cannot identify these, because webhooks and policies choose their own.
 	denial = regexp.MustCompile(`denied (the )?request|(exceeded|failed) quota`)
 	// refusedPodName matches the start of a refusal, up to the pod's name. That name differs with each
 	// attempt, and would cause a status write each time.
 	refusedPodName = regexp.MustCompile(`^(Error creating: |\(combined from similar events\): )*((pods|Pod) "[^"]*" is \w+: )?`)
 )
 
-// WriteError classifies the failure of a write to a child.
+// WriteError converts the error from writing a child object. A rejection becomes a StalledError,
+// and a terminating namespace a WaitingError. Any other error is wrapped, and will be retried.
 func WriteError(kind string, err error) error {
 	switch {
 	case apierrors.IsInvalid(err), denial.MatchString(err.Error()):

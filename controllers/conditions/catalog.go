@@ -12,9 +12,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// Catalog drives the conditions' metrics and events, and docs/reference/conditions.md. It spells
-// out the operator's own reasons, and takes those of the relays' problems from package problem.
-// After a change, run
+// Catalog lists every condition of an OutboxRelay with its reasons. Metrics, events and
+// docs/reference/conditions.md are derived from it. Reasons that relays report come from package
+// problem. After a change, run
 //
 //	go test ./controllers/conditions -run TestConditionsPageIsCurrent -rewrite
 var Catalog = []Condition{

@@ -14,11 +14,13 @@ import (
 // to docs/reference.
 type Condition struct {
 	Name string
-	// Healthy is empty if neither True nor False is the expected status.
+	// Healthy is the condition's status when all is well. It is empty if True and False are both
+	// normal.
 	Healthy metav1.ConditionStatus
-	// Events is set if turning unhealthy and recovering each record an event.
+	// Events enables a Kubernetes event whenever the condition turns unhealthy or recovers.
 	Events bool
-	// Present says when the status has the condition. Empty means always.
+	// Present tells the manual's reader when the condition appears, such as "only when True". Empty
+	// means always.
 	Present string
 	Summary string
 	Reasons []Reason
@@ -80,8 +82,8 @@ func ReplayAction(reason string) string {
 	return bestAction(reason, ReplayReasons, others)
 }
 
-// bestAction returns the action for the reason in own. If that is missing or only a link, it
-// prefers a concrete action for the same reason in others.
+// bestAction looks up the advice for a reason, first in own. If own has no entry, or only a link to
+// another section, it prefers concrete advice from others.
 func bestAction(reason string, own, others []Reason) (action string) {
 	if i := slices.IndexFunc(own, func(r Reason) bool { return r.Name == reason }); i >= 0 {
 		action = own[i].Action

@@ -1,7 +1,7 @@
 package conditions
 
-// The operator's own reasons. A condition can also have the reason of a row of package problem, or
-// a reason or limit of package scaling. catalog.go describes them all.
+// These are the reasons that the operator defines itself. Others come from package problem (errors
+// that relays report) and package scaling. catalog.go describes them all.
 var (
 	ReasonBacklogOverTarget      = declare("BacklogOverTarget")
 	ReasonCatchingUp             = declare("CatchingUp")

@@ -35,7 +35,7 @@ const (
 // States lists all states, the worst first.
 var States = []State{Stalled, NotReady, Outage, Unknown, Behind, Blocked, FailedEvents, Warning, Updating, Suspended, Publishing}
 
-// Compare orders as States does, and puts every other state last.
+// Compare orders states from worst to best. A state that is not in States comes last.
 func (s State) Compare(other State) int {
 	return cmp.Compare(s.rank(), other.rank())
 }
@@ -98,8 +98,8 @@ func Headline(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus
 	}
 }
 
-// Problems lists each cause once, the worst first, although several conditions may repeat it or
-// show its effects.
+// Problems returns the fleet's problems, the worst first. A reason that several conditions share
+// appears once, and conditions that are only symptoms of another one are left out.
 func Problems(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus) (problems []Problem) {
 	for _, c := range status.Conditions {
 		if IsWarning(&c) {
@@ -109,7 +109,8 @@ func Problems(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus
 		}
 	}
 	problems = withBlockedEvents(spec, status, problems)
-	// Ready names the cause, and Available and Publishing only the effect.
+	// Among problems with the same state, Available and Publishing come last. They show that the
+	// fleet is not working, while the other conditions say why.
 	rank := map[string]int{v1alpha1.ConditionAvailable: 1, v1alpha1.ConditionPublishing: 1}
 	slices.SortStableFunc(problems, func(a, b Problem) int {
 		return cmp.Or(a.State.Compare(b.State), cmp.Compare(rank[a.Type], rank[b.Type]))
@@ -123,7 +124,8 @@ func Problems(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus
 }
 
 // isProblem reports whether the condition belongs in the list of problems. Two reasons count even
-// with status Unknown: relays that claim nothing, and relays that the operator cannot stop.
+// with status Unknown: TableNotOwned, because the relays then claim nothing, and UnmanagedRelays,
+// because the operator cannot stop those pods.
 func isProblem(c metav1.Condition) bool {
 	if c.Reason == string(problem.TableNotOwned) || c.Reason == ReasonUnmanagedRelays {
 		return true
@@ -139,7 +141,8 @@ var effectsOfDependencies = []string{
 	string(problem.ShardWithoutOwner), string(problem.TableNotOwned), string(problem.NotHeard),
 }
 
-// isEffect is true for a condition whose cause another condition states better.
+// isEffect reports whether c is only a symptom of a problem that another condition shows, such as
+// an old backlog while the broker is down.
 func isEffect(status *v1alpha1.OutboxRelayStatus, c metav1.Condition) bool {
 	all, b := status.Conditions, ptr.Deref(status.Backlog, v1alpha1.BacklogStatus{})
 	isFalse := func(condition string) bool { return meta.IsStatusConditionFalse(all, condition) }
@@ -176,9 +179,10 @@ func IsSampled(status *v1alpha1.OutboxRelayStatus) bool {
 	})
 }
 
-// withBlockedEvents gives the state Blocked to the problem that blocks events: FAILED events, a
-// topic that takes no records, or other retries. Retries count only when they have lasted for
-// longer than the target.
+// withBlockedEvents handles events that wait behind an earlier event of their key. It sets the
+// state Blocked on the cause, which is FAILED events or an unavailable topic, or else adds a
+// problem for retries. The last two count only once the oldest unsent row is older than the target
+// age.
 func withBlockedEvents(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus, problems []Problem) []Problem {
 	b := ptr.Deref(status.Backlog, v1alpha1.BacklogStatus{})
 	if !IsSampled(status) || ptr.Deref(b.Blocked, 0) == 0 {

@@ -18,8 +18,8 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// problemKey marks a placeholder. The API server refuses this annotation name, so no user can set
-// it.
+// problemKey is the annotation in which a placeholder carries the decoding error. The API server
+// refuses this annotation name, so no user can set it.
 const problemKey = "decoding problem"
 
 // longExponent matches quantities such as 1e-100000000, which take minutes to parse.
@@ -35,8 +35,8 @@ type envelope struct {
 	Status json.RawMessage `json:"status,omitempty"`
 }
 
-// decodable returns the object, or a placeholder with its metadata and, if that decodes, its
-// status.
+// decodable returns the object unchanged if it can be decoded. Otherwise it returns a placeholder
+// without a spec, which keeps the metadata and, if possible, the status.
 func decodable(object json.RawMessage) (json.RawMessage, error) {
 	var placeholder envelope
 	if err := json.Unmarshal(object, &placeholder); err != nil {

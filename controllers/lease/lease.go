@@ -14,7 +14,8 @@ import (
 
 // Times are a relay's latencies. Zero is unknown.
 type Times struct {
-	// Claim, Send and Settle are 99th percentiles.
+	// Claim, Send and Settle are the 99th percentiles of the time to claim a batch, to send it to
+	// Kafka, and to record its outcome in the table.
 	Claim, Send, Settle time.Duration
 	// Stall is the longest process stall.
 	Stall time.Duration

@@ -6,8 +6,9 @@ import (
 	"os"
 )
 
-// isInstalled says whether the manager is a replica of the installation in its namespace. From
-// outside the cluster it is one only if it takes part in that installation's leader election.
+// isInstalled reports whether this process is a replica of an operator that is installed in the
+// cluster. A process outside the cluster, such as on a laptop, counts only if it joins that
+// operator's leader election.
 func (o Options) isInstalled() bool {
 	return o.Pod.Namespace != "" && (o.LeaderElection || !o.OutOfCluster)
 }
@@ -21,7 +22,8 @@ func (o Options) identity() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("name this manager: %w", err)
 	}
-	// One process at a time can bind a port, and a restart after a crash gets the same name.
+	// Prefer a fixed probe port to the process ID. It is unique on the host too, and stays the same
+	// after a crash, so the restarted manager still holds its Leases.
 	if _, port, err := net.SplitHostPort(o.ProbeAddress); err == nil && port != "" && port != "0" {
 		return fmt.Sprintf("host %s, probes %s", host, o.ProbeAddress), nil
 	}

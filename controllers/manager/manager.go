@@ -49,7 +49,8 @@ type Options struct {
 	PollInterval time.Duration
 	// RelayImage is the relays' image. Empty means the image of the manager's own pod.
 	RelayImage string
-	// RelayPullSecrets name Secrets, in the namespace of each fleet, that all relays pull with.
+	// RelayPullSecrets names image pull Secrets for all relays. They must exist in each fleet's
+	// namespace.
 	RelayPullSecrets []string
 	// Pod is the manager's own pod.
 	Pod types.NamespacedName
@@ -58,7 +59,7 @@ type Options struct {
 	// LeaderElection lets one of several managers work at a time; its lease is
 	// in the namespace of Pod.
 	LeaderElection bool
-	// Namespaces are those to work in; none means all.
+	// Namespaces lists the namespaces to manage. Empty means all.
 	Namespaces []string
 	// Limits bound the number and size of fleets.
 	Limits outboxrelay.Limits
@@ -75,7 +76,8 @@ type Options struct {
 
 	// Reader asks a relay for its report. The default uses HTTP.
 	Reader backlog.Reader
-	// Metrics registers the operator's metrics; nil: the registry that the manager serves.
+	// Metrics registers the operator's metrics. The default is the registry that the manager
+	// serves.
 	Metrics prometheus.Registerer
 	// SkipNameValidation allows several managers in one process, as tests have.
 	SkipNameValidation bool

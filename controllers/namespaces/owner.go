@@ -28,8 +28,8 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// The marker is restricted to LeaseName, so the operator cannot write other controllers' leader
-// election Leases.
+// The RBAC rule below is restricted to LeaseName, so the operator cannot write other controllers'
+// leader election Leases.
 //
 // +kubebuilder:rbac:groups=coordination.k8s.io,resources=leases,resourceNames=relayfleet,verbs=get;create;update
 

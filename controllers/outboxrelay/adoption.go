@@ -15,15 +15,16 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// The database identifies a fleet by the resource's UID, which changes in a restore from backup.
-// Adopted relays therefore count as another fleet, and their replacements cannot become ready until
-// they stop and release the table.
+// The database identifies a fleet by its OutboxRelay's UID, which changes in a restore from backup.
+// Pods that the restored resource adopts still have the old UID, so they count as another fleet.
+// New relays cannot become ready until those pods have stopped and released the table.
 
 // handoverWindow is how long new relays may take to get the table from adopted ones. It covers the
 // 30 s until a relay takes over a free table, and the polls around them.
 const handoverWindow = 90 * time.Second
 
-// findAdoptedRelays finds relay pods that have this resource's name but were not created for it.
+// findAdoptedRelays looks for two kinds of pods with this fleet's labels: those left by an earlier
+// OutboxRelay of the same name, and those that run outside the fleet's Deployment.
 func (r *reconciler) findAdoptedRelays(ctx context.Context, s *relayScope) error {
 	var list corev1.PodList
 	err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace),

@@ -58,9 +58,9 @@ func (r *reconciler) removeForbiddenCloudRole(ctx context.Context, s *relayScope
 	return errors.Join(err, r.applyServiceAccount(ctx, s), r.removeIdentityTokens(ctx, s))
 }
 
-// removeIdentityTokens ends the logins to Azure and Google. The Deployment must replace all pods at
-// once. Pods without a token never become ready, so a gradual rollout would keep the previous
-// ReplicaSet, which goes on making pods with a token.
+// removeIdentityTokens removes the tokens for Azure and Google from the pod template. The
+// Deployment must replace all pods at once. Pods without a token never become ready, so a gradual
+// rollout would keep the previous ReplicaSet, which goes on making pods with a token.
 func (r *reconciler) removeIdentityTokens(ctx context.Context, s *relayScope) error {
 	changed := s.deployment.DeepCopy()
 	if !resources.RemoveIdentityTokens(&changed.Spec.Template.Spec) {
@@ -93,7 +93,7 @@ func (r *reconciler) applySettings(ctx context.Context, s *relayScope) error {
 	}
 	err = r.applier.Apply(ctx, s.relay, resources.ConfigMap(s.relay, s.settings), &corev1.ConfigMap{})
 	if _, refused := errors.AsType[*reconciling.StalledError](err); refused && s.deployment != nil {
-		return errors.Join(err, r.applySize(ctx, s)) // The relays can still follow the backlog with their settings.
+		return errors.Join(err, r.applySize(ctx, s)) // Keep scaling the relays on their old settings.
 	}
 	return err
 }
@@ -127,8 +127,9 @@ func (r *reconciler) applyDeployment(ctx context.Context, s *relayScope) error {
 	return nil
 }
 
-// scaleRunningRelays lets a fleet follow its backlog while a new spec is held back. A fleet that
-// was suspended does not grow from zero, because its template may not fit the table or the topic.
+// scaleRunningRelays keeps scaling the existing relays while a new spec cannot be rolled out. A
+// fleet at zero replicas stays there, because its old pod template may no longer match the table or
+// the topic.
 func (r *reconciler) scaleRunningRelays(ctx context.Context, s *relayScope) error {
 	if s.deployment == nil || valueOf(s.deployment.Spec.Replicas) == 0 {
 		return nil

@@ -70,7 +70,7 @@ type relayScope struct {
 	observation backlog.Observation
 	policy      scaling.Policy
 	decision    scaling.Decision
-	// drain is how long the backlog takes at the present rates, if it drains.
+	// drain is the estimated time until the backlog is cleared. It is valid only if drains is set.
 	drain    time.Duration
 	drains   bool
 	settings resources.Settings
@@ -113,7 +113,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	if !relay.DeletionTimestamp.IsZero() {
 		r.upgrades.Forget(request.NamespacedName) // A slow deletion must not block the upgrade queue.
-		return reconcile.Result{}, nil            // The garbage collector takes the children.
+		return reconcile.Result{}, nil            // The garbage collector deletes the children.
 	}
 	if problem := cmp.Or(refusal, reconciling.Undecodable(&relay)); problem != nil {
 		return reconciling.StalledResult(r.reportStalled(ctx, &relay, problem))
@@ -174,8 +174,8 @@ func (r *reconciler) forget(key types.NamespacedName) {
 	r.upgrades.Forget(key)
 }
 
-// result decides when to reconcile again. It always sets the priority: otherwise a resource from
-// the initial list would keep the lowest one.
+// result decides when to reconcile again. It always resets the priority, because controller-runtime
+// gives resources found at startup a low one, which a requeue would keep.
 func (s *relayScope) result() (reconcile.Result, error) {
 	if reconciling.IsRetried(s.problem) {
 		return reconcile.Result{Priority: new(0)}, s.problem

@@ -26,7 +26,8 @@ func (r *reconciler) keepImplicitDefaults(_ context.Context, s *relayScope) erro
 		hash, err := children.HashOf(podRelevantSpec(&spec))
 		return err == nil && hash == s.deploymentAnnotations()[annotationSpec]
 	}
-	// The user may have written out another default, which changes the spec and not the settings.
+	// As a fallback, compare the rendered settings. They stay the same if the user has only spelled
+	// out some other default, although the hash of the spec changes.
 	hasSameSettings := func(spec v1alpha1.OutboxRelaySpec) bool {
 		rendered, err := resources.RenderSettings(&v1alpha1.OutboxRelay{ObjectMeta: s.relay.ObjectMeta, Spec: spec})
 		return err == nil && rendered.Name == resources.SettingsOf(s.deployment).Name

@@ -42,7 +42,7 @@ func (r *reconciler) recordClusterMoves(s *relayScope) {
 	case len(clusters) == 0 || slices.ContainsFunc(clusters, func(c report.Cluster) bool { return c.ID == known.id }):
 	case known.id == "":
 		known.id = clusters[len(clusters)-1].ID
-	default: // Without a record of the destination, new relays do not know the previous cluster.
+	default: // The cluster has changed, but the new relays do not know the previous one.
 		record(known.id, clusters[len(clusters)-1].ID)
 	}
 }

@@ -14,7 +14,8 @@ import (
 
 // Limits are the administrator's limits on fleets. Zero means no limit.
 type Limits struct {
-	// Fleets is how many OutboxRelays of one namespace get relays: the oldest.
+	// Fleets is the maximum number of fleets per namespace. The oldest OutboxRelays take
+	// precedence.
 	Fleets int
 	// Replicas is how many relays a fleet has at most.
 	Replicas int32

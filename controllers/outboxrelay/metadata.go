@@ -27,7 +27,7 @@ import (
 func (r *reconciler) updateCommonMetadata(ctx context.Context, s *relayScope) error {
 	var reader client.Reader = r.client
 	if !equality.Semantic.DeepEqual(s.state.commonMetadata, s.relay.Spec.CommonMetadata) {
-		reader = r.live // The cache may lack a key that the last change has added and this one removes.
+		reader = r.live // A stale cache could hide a recently added key that must now be removed.
 	}
 	for _, list := range []client.ObjectList{
 		&appsv1.DeploymentList{}, &corev1.ServiceAccountList{}, &policyv1.PodDisruptionBudgetList{}, &networkingv1.NetworkPolicyList{},

@@ -109,7 +109,7 @@ var blockedBy = prometheus.NewDesc("relayfleet_fleet_blocked_by", "1 for a FAILE
 var wrongTopic = prometheus.NewDesc("relayfleet_fleet_wrong_topic", "1 for a missing or forbidden topic that rows refer to.",
 	[]string{"namespace", "name", "topic"}, nil)
 
-// conditionGauges has a metric for every condition: 1 is True, 0 is False.
+// conditionGauges returns a gauge for every condition: 1 is True, 0 is False.
 func conditionGauges() (gauges []fleetGauge) {
 	for _, c := range conditions.Catalog {
 		gauges = append(gauges, gaugeOf(snakeCase(c.Name), "Whether condition "+c.Name+" is True.",
@@ -121,7 +121,7 @@ func conditionGauges() (gauges []fleetGauge) {
 func isTrue(conditions []metav1.Condition, condition string) (value float64, known bool) {
 	c := meta.FindStatusCondition(conditions, condition)
 	switch {
-	case c == nil: // These two are there only when they are True.
+	case c == nil: // For Reconciling and Stalled, an absent condition means False.
 		return 0, condition == v1alpha1.ConditionReconciling || condition == v1alpha1.ConditionStalled
 	case c.Status == metav1.ConditionTrue:
 		return 1, true

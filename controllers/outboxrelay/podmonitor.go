@@ -45,7 +45,7 @@ func (r *reconciler) applyPodMonitor(ctx context.Context, s *relayScope) error {
 		err = nil
 	}
 	switch {
-	case meta.IsNoMatchError(err), apierrors.IsNotFound(err): // The client remembers a kind whose CRD was removed.
+	case meta.IsNoMatchError(err), apierrors.IsNotFound(err): // NotFound: the CRD was removed after discovery.
 		return reconciling.Stalled(
 			conditions.ReasonPodMonitorUnknown,
 			"the PodMonitor CRD is not installed: install the Prometheus operator, or remove spec.podMonitor; the relays are not affected",

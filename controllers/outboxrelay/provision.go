@@ -28,7 +28,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// provisioning is the condition Provisioned of one reconcile.
+// provisioning is the result of the provision step, from which the condition Provisioned is set.
 type provisioning struct {
 	status          metav1.ConditionStatus
 	reason, message string
@@ -45,8 +45,8 @@ type provisionFailure struct {
 	since time.Time
 }
 
-// provision runs the Job of spec.provision, and holds a new pod template back until the table and
-// the topic are ready for it. The relays that run can still be scaled.
+// provision runs the Job that creates the table and the topic in spec.provision. Until the Job has
+// succeeded, it returns an error, which delays the rollout. Existing relays are still scaled.
 func (r *reconciler) provision(ctx context.Context, s *relayScope) error {
 	if s.relay.Spec.Provision == (v1alpha1.Provision{}) {
 		return r.removeProvisionJob(ctx, s, false)
@@ -226,7 +226,7 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 
 // describePublications joins the warnings about PostgreSQL publications into one text, because
 // Kubernetes merges events that differ only in their text. The Job's result is untrusted, so the
-// names are clamped.
+// names are sanitized.
 func describePublications(publications []report.Publication) string {
 	var warnings []string
 	for _, p := range publications {
@@ -283,7 +283,8 @@ func (r *reconciler) findProvisionRefusal(ctx context.Context, s *relayScope, jo
 	return err
 }
 
-// repeatAfter deletes the Job when the time has come. The next reconcile creates another.
+// repeatAfter reruns the Job once the given time has passed. It deletes the Job, and the next
+// reconcile creates a new one.
 func (r *reconciler) repeatAfter(ctx context.Context, s *relayScope, job *batchv1.Job, at time.Time) error {
 	if s.now.Before(at) {
 		return nil

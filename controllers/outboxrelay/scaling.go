@@ -95,7 +95,7 @@ func sampleOf(s *relayScope) scaling.Sample {
 		return sample
 	}
 	b := newest.Backlog
-	if s.relay.Spec.Database.Pooling != v1alpha1.PoolingTransaction { // Else relays use the pooler's connections.
+	if s.relay.Spec.Database.Pooling != v1alpha1.PoolingTransaction { // Behind a pooler, the server's count does not apply.
 		sample.SpareConnections = b.SpareConnections
 	}
 	sample.Backlog = &scaling.Backlog{
@@ -108,7 +108,7 @@ func sampleOf(s *relayScope) scaling.Sample {
 		ActiveKeys:         b.ActiveKeys,
 		Blocked:            b.Blocked,
 	}
-	if s.relay.Spec.ByShard() { // Blocked rows have a count of their own, so they hide no eligible ones.
+	if s.relay.Spec.ByShard() { // Here, blocked rows do not use up the count limit of eligible rows.
 		sample.Backlog.Capped = b.Cap > 0 && b.Eligible >= b.Cap
 	}
 	if sample.Backlog.Capped {
@@ -127,9 +127,9 @@ func sampleOf(s *relayScope) scaling.Sample {
 	return sample
 }
 
-// eligibleEstimate returns the relay's estimate of the backlog without the blocked rows. With
-// claims in rows, only the first rows of the table are counted, so their share of blocked rows is
-// assumed for the rest.
+// eligibleEstimate returns the relay's estimate of the backlog without the blocked rows. If blocked
+// and eligible rows reached the count limit only together, the uncounted rows are assumed to have
+// the same share of blocked ones.
 func eligibleEstimate(b report.Backlog) int64 {
 	switch {
 	case b.EstimatedRows == 0:
@@ -157,10 +157,10 @@ var credentialCodes = []problem.Code{
 	problem.CredentialsMissing, problem.CredentialsInvalid, problem.AuthenticationFailed, problem.TLSTooWeak,
 }
 
-// publishAvailability returns whether added relays could publish. That is normally the broker's
-// availability. They also could not if the schema registry is down, because a new relay has no
-// cached schemas. A failing partition or topic counts too, since its events age at any fleet size,
-// unless other events keep a relay busy for half of the time.
+// publishAvailability tells scaling whether additional relays could publish. That normally depends
+// on the broker alone, but the result is also Unavailable in two cases. One is an outage of the
+// schema registry, because a new relay has no cached schemas. The other is a failing topic or
+// partition while no relay is busy even half of the time: the backlog is then not caused by load.
 func publishAvailability(o backlog.Observation, fleetTopic string) scaling.Availability {
 	broker, registry := availability(brokerHealth(o)), registryHealth(o)
 	isRegistryDown := registry.affected > 0 && registry.affected == registry.answered && registry.code != problem.SubjectUnavailable

@@ -24,10 +24,10 @@ type relayState struct {
 	provisionFailure *provisionFailure
 	// createdRecordedFor is the last Job whose result has been turned into events.
 	createdRecordedFor types.UID
-	// desired is the size that was decided last; 0 is none yet.
+	// desired is the number of relays from the last scaling decision, or 0 before the first.
 	desired int32
 	history scaling.History
-	// recent are the last changes of the size, as status has them.
+	// recent lists the latest size changes, for status.scaling.recent.
 	recent []v1alpha1.ScaleChange
 	// backlog is the last known backlog, even if it was not written to the status. It is nil until the
 	// first sample.

@@ -18,7 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// limitFailed is in a report's limits if the table cannot record FAILED.
+// limitFailed is the entry in status.limits for a table that has no FAILED status.
 const limitFailed = "failed"
 
 // setBacklogWithinTarget compares the backlog age with its target. The condition recovers only at
@@ -53,9 +53,9 @@ func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) 
 	}
 }
 
-// drainsAsPlanned reports whether the backlog clears within catchUpSeconds and the scaling decision
-// agrees. The decision need not say CatchingUp in mode Manual, or at the end of a drain, when the
-// age is within the target but not yet at half of it.
+// drainsAsPlanned reports whether the backlog will clear within catchUpSeconds. The scaling
+// decision must also have the reason CatchingUp, with two exceptions: in mode Manual, and near the
+// end of catching up, when the age is back within the target but still above half of it.
 func (s *relayScope) drainsAsPlanned(status *v1alpha1.OutboxRelayStatus, isWithinTarget bool) bool {
 	decision := valueOf(status.Scaling)
 	if left := decision.EstimatedDrainSeconds; left == nil || *left > int64(s.policy.CatchUp.Seconds()) {
@@ -179,7 +179,7 @@ func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 		TableBytes:               b.TableBytes,
 		SampledAt:                new(statusTime(sample.At)),
 	}
-	if s.relay.Spec.ByShard() { // The table shows no claims, so a zero would be wrong.
+	if s.relay.Spec.ByShard() { // Claims by shard are not stored in rows, so they cannot be counted.
 		status.Backlog.InFlight, status.Backlog.ExpiredLeases, status.Backlog.ReclaimedPerMinute = nil, nil, nil
 	}
 	if s.relay.Spec.EffectiveOrderingMode() == v1alpha1.OrderingKey {
@@ -211,7 +211,8 @@ func (s *relayScope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionBacklogKnown, value, reason, message)
 	}
 	_, known := s.observation.Newest()
-	// After an outage the condition stays False until there is a sample, to record the recovery.
+	// After an outage, stay False until there is a sample. Going through Unknown would lose the
+	// Kubernetes event that announces the recovery.
 	before := valueOf(meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBacklogKnown))
 	hasFailed := before.Reason == conditions.ReasonTableNotSampled
 	switch {

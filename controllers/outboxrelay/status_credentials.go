@@ -25,7 +25,8 @@ func (s *relayScope) warnOfRefusedCredentials(status *v1alpha1.OutboxRelayStatus
 		{report.OfRegistry, problem.Registry, v1alpha1.ConditionSchemaRegistryReachable, conditions.ReasonRegistryCredentialsRefused},
 		{report.OfCollector, problem.Collector, v1alpha1.ConditionSpansExported, conditions.ReasonCollectorCredentialsRefused},
 	} {
-		// Relays without a refusal do not count, because a changed Secret reaches the pods one by one.
+		// One relay with rejected credentials is enough, because a changed Secret reaches the pods
+		// one by one.
 		refused := combineHealth(s.observation, func(r report.Report) report.Health {
 			if health, ok := r.RefusedCredentials[d.credentials]; ok {
 				return health

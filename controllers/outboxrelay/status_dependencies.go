@@ -110,8 +110,9 @@ func (s *relayScope) setDatabaseReachable(status *v1alpha1.OutboxRelayStatus) {
 	s.setHealth(status, v1alpha1.ConditionDatabaseReachable, databaseHealth(s.observation), problem.Database, reason, message)
 }
 
-// newConnectionsMessage describes a database that accepts no new connections. It suggests a smart
-// shutdown as the cause, unless the server has given another one.
+// newConnectionsMessage describes a database that accepts no new connections. If the server is
+// simply unreachable, it suggests PostgreSQL's smart shutdown as the cause, which keeps existing
+// sessions open.
 func newConnectionsMessage(spec *v1alpha1.OutboxRelaySpec, refused fleetHealth) string {
 	text := "the relays work on their open sessions, but have failed to open another"
 	if refused.code == problem.Unreachable {
@@ -146,9 +147,9 @@ func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
 }
 
 // trackFlow reports whether events flow: the fleet has published in the last minute, or no row has
-// been inserted since it did. Without the second case, one wrong row would turn every quiet night
-// into an outage. After a restart of the operator, the warning in the status shows that events have
-// flowed.
+// been inserted since it did. Without the second case, one row with a misspelled topic would look
+// like an outage whenever the application is idle. After an operator restart, the answer is
+// recovered from BrokerReachable, whose TopicUnavailable warning is set only while events flow.
 func (s *relayScope) trackFlow(status *v1alpha1.OutboxRelayStatus) (flows bool) {
 	sample, _ := s.observation.Newest()
 	inserted, isPublishing := sample.Backlog.Inserted, s.observation.Rates().Published > 0

@@ -14,8 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// repartitionWindow is how long consumers are assumed to read events from before partitions were
-// added.
+// repartitionWindow is how long KeyOrderKept stays False after partitions were added. By then,
+// consumers are assumed to have read all earlier events.
 const repartitionWindow = time.Hour
 
 // setTopic records the topic's last known partition count, and when it grew. It ignores relays with

@@ -38,8 +38,9 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 }
 
 // waitsForTopics reports whether publishing has stopped because of unavailable topics or
-// partitions. The verdict may lack that cause: only a relay that sends to them knows it, and that
-// relay has no verdict for half a minute after a restart.
+// partitions. That is also assumed if the verdict names no cause while some topic is unavailable.
+// Only a relay that sends to that topic knows the cause, and it gives no verdict for half a minute
+// after a restart.
 func waitsForTopics(verdict report.Publishing, unavailable []report.RefusingTopic) bool {
 	if verdict.Code != problem.RowsNotServed {
 		return false
@@ -48,8 +49,9 @@ func waitsForTopics(verdict report.Publishing, unavailable []report.RefusingTopi
 	return verdict.Cause == problem.TopicUnavailable || isKnownToAnotherRelay
 }
 
-// verdictOrder ranks the relays' verdicts on publishing, and the first one wins. TableUnusable
-// comes after OK, because the fleet can publish although one relay cannot use the table.
+// verdictOrder decides which report wins when relays disagree on whether the fleet is publishing:
+// the one whose code comes first. TableUnusable comes after OK, because the fleet can publish
+// although one relay cannot use the table.
 var verdictOrder = []problem.Code{problem.RowsHidden, problem.ShardWithoutOwner, problem.RowsNotServed, problem.OK, problem.TableUnusable}
 
 // fleetVerdict returns the most informative of the relays' verdicts on whether the fleet publishes.

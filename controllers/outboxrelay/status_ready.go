@@ -84,9 +84,9 @@ func (s *relayScope) setStalled(status *v1alpha1.OutboxRelayStatus) {
 	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionStalled)
 }
 
-// misconfiguredGracePeriod is how long a misconfiguration may last before the fleet is Stalled. It
-// lets a Secret, table or topic that is applied with the fleet appear, before a GitOps tool sees a
-// failure.
+// misconfiguredGracePeriod is how long a misconfiguration may last before the fleet is Stalled. A
+// Secret, table or topic that is deployed together with the fleet may appear a little later, and a
+// GitOps tool should not report that as a failure.
 const misconfiguredGracePeriod = time.Minute
 
 func needsUser(recovery problem.Recovery, lasted time.Duration) bool {

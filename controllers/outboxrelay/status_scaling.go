@@ -116,7 +116,8 @@ func extendedHistory(status v1alpha1.OutboxRelayStatus, now time.Time) []v1alpha
 	return history
 }
 
-// densest names the point whose removal leaves the smallest gap. It is never the first or the last.
+// densest returns the index of the point whose removal leaves the smallest gap. It is never the
+// first or the last.
 func densest(history []v1alpha1.HistoryPoint) int {
 	gap := func(i int) time.Duration { return history[i+1].Time.Sub(history[i-1].Time.Time) }
 	best := 1

@@ -9,7 +9,8 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
 
-// Changes below these floors are noise: a healthy outbox is rarely empty.
+// A measurement that stays below its floor causes no early status write, even if it doubles. Small
+// values fluctuate all the time in a healthy outbox.
 const (
 	floorSeconds = 5
 	floorRows    = 100
@@ -60,7 +61,8 @@ func withoutMeasurements(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelay
 		c.Message = "" // The message contains the remaining time, which is a measurement.
 	}
 	if s.Scaling != nil {
-		// Only a new size is a decision. Its explanation can change with every report.
+		// A new size is written at once, but its explanation is not, because that can change with
+		// every report.
 		s.Scaling.Reason, s.Scaling.Message, s.Scaling.RecommendedReplicas, s.Scaling.HistoryCompleteAt = "", "", nil, nil
 		s.Scaling.PerRelayPerMinute, s.Scaling.EstimatedDrainSeconds, s.Scaling.ActiveKeys, s.Scaling.BaselinePerMinute = nil, nil, nil, nil
 		s.Scaling.ProvenPerRelayPerMinute, s.Scaling.BaselineHasOutages = nil, false
@@ -76,8 +78,9 @@ func allOrNoneReady(s v1alpha1.OutboxRelayStatus) bool {
 	return ready == 0 || areAllReady
 }
 
-// recommendationChanged reports whether advice that users act on has changed. Unlike other
-// measurements, it should not have to double or halve before it is written.
+// recommendationChanged reports whether the scaling reason or the size recommended in mode Manual
+// has changed, or the recommended lease has grown. Users act on these values, so even a small
+// change is written.
 func recommendationChanged(before, after v1alpha1.OutboxRelayStatus) bool {
 	was, is := valueOf(before.Scaling), valueOf(after.Scaling)
 	advisesOtherSize := is.Reason == string(scaling.Manual) && reconciling.Differ(was.RecommendedReplicas, is.RecommendedReplicas)

@@ -44,7 +44,8 @@ func (s *relayScope) ownershipHealth() fleetHealth {
 	return h
 }
 
-// findTableOwner looks for the table's owner in the resource's namespace.
+// findTableOwner sets s.owner if another OutboxRelay in this namespace owns the table. Relays
+// report the owner by a tag that is derived from its UID.
 func (r *reconciler) findTableOwner(ctx context.Context, s *relayScope) error {
 	var tags []string
 	for _, a := range s.observation.Responses {

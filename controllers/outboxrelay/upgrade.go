@@ -21,8 +21,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// The hash of the spec and resources.AnnotationTemplate distinguish an operator upgrade from a
-// user's change. The time lets the upgrade queue continue after a restart.
+// These annotations on the Deployment track operator upgrades. annotationSpec is a hash of the
+// spec: if the pod template changes while this hash does not, the cause is an upgrade and not the
+// user. annotationUpgraded is when the last upgrade began, so that the queue survives a restart.
 const (
 	annotationSpec     = "outbox.relayfleet.io/made-from-spec"
 	annotationUpgraded = "outbox.relayfleet.io/upgraded-at"
@@ -31,8 +32,8 @@ const (
 // retryUpgrade is the requeue interval of a fleet in the upgrade queue.
 const retryUpgrade = 15 * time.Second
 
-// mayRollOut reports whether the Deployment may be applied. A user's change always may; an upgrade
-// waits in the queue.
+// mayRollOut reports whether the Deployment may be applied. A change by the user is applied at
+// once, while one caused by an operator upgrade waits for its turn in the queue.
 func (r *reconciler) mayRollOut(ctx context.Context, s *relayScope, wanted *applyappsv1.DeploymentApplyConfiguration) (bool, error) {
 	template, err := children.HashOf(wanted.Spec.Template)
 	if err != nil {
@@ -89,8 +90,8 @@ func (s *relayScope) changedByUser(before, now string) bool {
 	return before != now
 }
 
-// podRelevantSpec drops the fields that do not affect pods. Missing one here only lets an upgrade
-// skip the queue.
+// podRelevantSpec drops the fields that do not affect pods. If such a field is forgotten here, the
+// only harm is that editing it lets a pending upgrade skip the queue.
 func podRelevantSpec(spec *v1alpha1.OutboxRelaySpec) v1alpha1.OutboxRelaySpec {
 	part := *spec
 	part.Replicas, part.Suspend, part.Provision = nil, false, v1alpha1.Provision{}

@@ -152,7 +152,7 @@ func (s *replayScope) result(interval time.Duration) (reconcile.Result, error) {
 		after = reconciling.RetryWaiting
 	case s.problem != nil:
 		after = reconciling.RetryStalled
-	case s.hasSucceeded() && !isEnded(s.job): // removeHeldJobs waits for the status of this reconcile.
+	case s.hasSucceeded() && !isEnded(s.job): // A sidecar may remain: let removeHeldJobs run soon.
 		after = retryOutdated
 	case s.job != nil && !isEnded(s.job) && !s.replay.Spec.Suspend:
 		after = interval

@@ -37,7 +37,8 @@ func (r *reconciler) findJob(ctx context.Context, s *replayScope) error {
 		return err
 	}
 	s.job = &job
-	// An adopted Job may have had another selection, so its result does not count.
+	// A Job left by an earlier OutboxReplay of this name may have selected other rows, so start
+	// over.
 	if !resources.IsCreatedFor(s.replay, job.Spec.Template.Labels) && !isDone(s.replay) {
 		return r.restartJob(ctx, s)
 	}
@@ -61,9 +62,9 @@ func (r *reconciler) refuseCloudRole(ctx context.Context, s *replayScope) error 
 		"the operator runs with --forbid-cloud-roles, and OutboxRelay %q asks for a cloud role: correct that resource", s.relay.Name))
 }
 
-// updateJob applies suspend and deadline to the Job, and recreates a Job that resumes, since its
-// template is immutable. A Job that another controller has suspended is left for that controller to
-// resume.
+// updateJob copies spec.suspend and the deadline to the Job. To resume a replay, it replaces the
+// Job, because a Job's pod template cannot be updated. A Job that another controller has suspended
+// is left for that controller to resume.
 func (r *reconciler) updateJob(ctx context.Context, s *replayScope) error {
 	if s.job == nil || s.hasSucceeded() {
 		return nil
@@ -117,7 +118,8 @@ func (r *reconciler) createJob(ctx context.Context, s *replayScope) error {
 		message := "the spec results in invalid replay " + strings.ReplaceAll(err.Error(), "\n", "; ")
 		return reconciling.Stalled(conditions.ReasonSettingsInvalid, reconciling.Truncate(message, reconciling.MaxCauseLength))
 	}
-	// This fails if the ServiceAccount is foreign: a replay must not run under it.
+	// This fails if a ServiceAccount of that name belongs to someone else, so the replay cannot run
+	// with that account's permissions.
 	if err := r.applier.Apply(ctx, s.relay, resources.ServiceAccount(s.relay), &corev1.ServiceAccount{}); err != nil {
 		return err
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// A classic mesh sidecar never exits, so its Job never ends. The result of a replay is
-// therefore that of its own container.
+// A service mesh sidecar that runs as an ordinary container never exits, so its Job never ends. The
+// operator therefore takes a replay's result from the replay's container.
 
 // findExit reads the Job's pods, and how the replay's container has ended.
 func (r *reconciler) findExit(ctx context.Context, s *replayScope) error {
@@ -46,8 +46,9 @@ func (s *replayScope) hasSucceeded() bool {
 	return s.job != nil && (exitedCleanly || isComplete(s.job))
 }
 
-// removeHeldJobs deletes Jobs in which only sidecars still run. The current Job stays until
-// the status has its result, because that result goes with the pod.
+// removeHeldJobs deletes Jobs in which only sidecars still run. The current Job stays until the
+// status has its result, because deleting the pod also deletes the termination message with that
+// result.
 func (r *reconciler) removeHeldJobs(ctx context.Context, s *replayScope) error {
 	for _, name := range resources.ReplayNames(s.replay) {
 		if name == resources.ReplayName(s.replay) && !isSpecFulfilled(s.replay) {

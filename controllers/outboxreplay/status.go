@@ -314,7 +314,8 @@ func shouldWriteStatus(before, after v1alpha1.OutboxReplayStatus, sinceWrite tim
 	return progressJumped || reconciling.DoubledOrHalved(before.Selected, after.Selected, 0)
 }
 
-// logStep logs one line for each step of a replay, because all its conditions have the same reason.
+// logStep logs a line when the reason of Ready changes. The other conditions always have the same
+// reason, so they are not logged.
 func logStep(ctx context.Context, before, after v1alpha1.OutboxReplayStatus) {
 	now := changedReady(before, after)
 	if now == nil {

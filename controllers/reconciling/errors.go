@@ -68,7 +68,8 @@ func Truncate(text string, length int) string {
 	return strings.ToValidUTF8(text[:min(len(text), length)], "")
 }
 
-// StalledResult ends a reconcile after WriteStalled.
+// StalledResult turns the error of WriteStalled into the result of Reconcile. Without an error, it
+// requeues after RetryStalled.
 func StalledResult(err error) (reconcile.Result, error) {
 	if err != nil {
 		return reconcile.Result{Priority: new(0)}, err
@@ -76,7 +77,8 @@ func StalledResult(err error) (reconcile.Result, error) {
 	return reconcile.Result{RequeueAfter: RetryStalled, Priority: new(0)}, nil
 }
 
-// StalledConditions are Ready and Stalled for a problem that keeps a reconcile from starting.
+// StalledConditions returns Ready=False and Stalled=True for a problem that keeps a reconcile from
+// starting.
 func StalledConditions(object client.Object, problem *StalledError) []metav1.Condition {
 	ready := metav1.Condition{
 		Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: problem.Reason, Message: problem.Message,
@@ -98,8 +100,8 @@ func WriteStalled(
 	if isAlreadyWritten {
 		return nil
 	}
-	// The event comes first: the API server refuses the status if a rule of the CRD cannot read the
-	// spec.
+	// Record the event first, because the status write may fail. The API server rejects it if the
+	// CRD's validation rules cannot evaluate the stored spec.
 	recorder.Eventf(object, nil, corev1.EventTypeWarning, problem.Reason, "Reconcile", "%s", problem.Message)
 	set := func(path string, value any) any { return map[string]any{"op": "add", "path": path, "value": value} }
 	var patch []any

@@ -19,7 +19,7 @@ const (
 	reconcileTimeout = time.Minute
 )
 
-// Options are what the manager gives both reconcilers.
+// Options configure both the OutboxRelay and the OutboxReplay controller.
 type Options struct {
 	// Owner says which namespaces this operator serves.
 	Owner *namespaces.Owner
@@ -34,7 +34,8 @@ type Options struct {
 	SkipNameValidation bool
 }
 
-// Controller returns the options of a controller, with a back-off of its own.
+// Controller returns the options for controller-runtime. Each call creates a new rate limiter, so
+// controllers do not share their back-off.
 func (o Options) Controller() controller.Options {
 	return controller.Options{
 		MaxConcurrentReconciles: o.Workers,

@@ -6,8 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 )
 
-// Status writes are rate limited (guarantees I9 and I12):
-// docs/contributing/decisions/0009-status-writes.md.
+// These intervals limit how often a status is written, to keep the load on the API server low. See
+// docs/contributing/decisions/0009-status-writes.md, and invariants I9 and I12.
 const (
 	// StepInterval is the shortest time between two writes that only change numbers.
 	StepInterval = 30 * time.Second

@@ -11,7 +11,7 @@ import (
 )
 
 // adviceBySpec has the messages whose advice depends on the spec, for example on the kind of login.
-// A function returns "" where the row's own message applies.
+// A function returns "" to fall back on the problem's standard message.
 var adviceBySpec = map[problem.Dependency]map[problem.Code]func(spec *v1alpha1.OutboxRelaySpec, details []string) string{
 	problem.Database: {
 		problem.CredentialsMissing:   databaseCredentialsMissing,

@@ -11,12 +11,12 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// credentialFile is the origin of a file of credentials: the object with its key, and the field of
-// the spec that names them.
+// credentialFile says where a mounted credential comes from, for use in messages. For example,
+// object is `Secret "db" with key "uri"` and field is "spec.database.uriFrom".
 type credentialFile struct{ object, field string }
 
-// databaseSources returns the origin of each credential file, by the detail that names the file in
-// a report.
+// databaseSources maps each database credential to the Secret or ConfigMap that holds it. The keys
+// are the names that relays use when they report a problem, such as "uri" or "password".
 func databaseSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 	all := map[string]credentialFile{}
 	if spec.Database.Host == "" {
@@ -28,8 +28,8 @@ func databaseSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 	return all
 }
 
-// brokerSources returns the origin of each credential file, by the detail that names the file in a
-// report.
+// brokerSources maps each Kafka credential to the Secret or ConfigMap that holds it. The keys are
+// the names that relays use when they report a problem, such as "password".
 func brokerSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 	all := map[string]credentialFile{}
 	if t := spec.Kafka.TLS; t != nil {
@@ -52,8 +52,8 @@ func brokerSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 	return all
 }
 
-// registryObjects names the Secrets and ConfigMaps of the schema registry that a report's details
-// refer to.
+// registryObjects names the Secrets and ConfigMaps that hold the schema registry credentials listed
+// in details, such as "password".
 func registryObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	const field = "spec.schemaRegistry"
 	registry, all := ptr.Deref(spec.SchemaRegistry, v1alpha1.SchemaRegistry{}), map[string]credentialFile{}
@@ -71,7 +71,8 @@ func registryObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	return namedObjects(all, details, field)
 }
 
-// collectorObjects names the certificate files that the details point to.
+// collectorObjects names the Secrets and ConfigMaps that hold the trace collector's TLS files
+// listed in details.
 func collectorObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	const field = "spec.tracing.collector"
 	collector, all := ptr.Deref(spec.Tracing, v1alpha1.Tracing{}).Collector, map[string]credentialFile{}
@@ -81,8 +82,8 @@ func collectorObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	return namedObjects(all, details, field)
 }
 
-// namedObjects names the Secrets and ConfigMaps that a report's details refer to. If there are
-// none, it names the field of the spec.
+// namedObjects names the Secrets and ConfigMaps that hold the credentials listed in details, such
+// as "password". If it finds none, it refers the user to the given spec field.
 func namedObjects(all map[string]credentialFile, details []string, field string) string {
 	objects, _ := lookupSources(all, details)
 	return cmp.Or(strings.Join(objects, " and "), "an object that "+field+" names")
@@ -138,7 +139,8 @@ func certificateObject(ca *v1alpha1.CertificateSource) string {
 	return ""
 }
 
-// lookupSources returns the sources that the details name, in their order.
+// lookupSources returns the Secret or ConfigMap, and the spec field, of each credential listed in
+// details. It skips unknown names.
 func lookupSources(all map[string]credentialFile, details []string) (objects, fields []string) {
 	for _, detail := range details {
 		if s, ok := all[detail]; ok {

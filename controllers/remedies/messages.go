@@ -1,6 +1,6 @@
 // Package remedies turns the problems that relays report into messages that name the fix.
 //
-// The texts are in the rows of package problem. This package fills in the names from the spec,
+// The message templates are in package problem. This package fills in the names from the spec,
 // because reports are not trusted, and has the few messages whose advice depends on the spec.
 package remedies
 
@@ -17,8 +17,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Message returns the message of a problem. A variant that matches the details comes first, then
-// advice that depends on the spec, and then the row's own message.
+// Message returns the text that tells the user about a problem. It picks the most specific one: a
+// variant for one of the reported details, then advice for this spec, then the standard message.
 func Message(row problem.Row, spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	if i := slices.IndexFunc(row.Variants, func(v problem.Variant) bool { return slices.Contains(details, v.Detail) }); i >= 0 {
 		return fill(row.Variants[i].Message, spec, details)
@@ -33,7 +33,7 @@ func Message(row problem.Row, spec *v1alpha1.OutboxRelaySpec, details []string) 
 
 var placeholder = regexp.MustCompile(`\{\w+\}`)
 
-// fill replaces the placeholders of a row's message.
+// fill replaces placeholders such as {table} in a message template.
 func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	return placeholder.ReplaceAllStringFunc(message, func(name string) string {
 		switch name {
@@ -122,8 +122,9 @@ func sessionList(preposition string, details []string) string {
 }
 
 // ownerName describes the fleet that owns the table, whose name is in details[0]. The operator
-// itself never discloses a name from another namespace. A name with a namespace is one that the
-// fleet's own relays have read in their database.
+// looks up owners only within the fleet's namespace, so that it leaks no names from others. A name
+// of the form namespace/name is safe to show, because the fleet's own relays read it in their
+// database.
 func ownerName(details []string) string {
 	switch {
 	case len(details) == 0:
@@ -135,13 +136,13 @@ func ownerName(details []string) string {
 	}
 }
 
-// Refusal returns the message for a fleet that may not use its table, because another destination
-// is recorded and protected. fleet is given as namespace/name.
+// Refusal returns the message for a fleet that may not use its table, because the table is reserved
+// for another Kafka cluster or topic. fleet is given as namespace/name.
 func Refusal(spec *v1alpha1.OutboxRelaySpec, fleet string, r report.Refusal) string {
 	if r.Refusing == nil {
 		return Message(problem.Ownership.Row(problem.DestinationProtected), spec, nil)
 	}
-	if r.Own == nil { // The relay is of an earlier version, and the spec tells only the topic.
+	if r.Own == nil { // Older relays do not report their own destination, so use the spec's topic.
 		r.Own = &report.Destination{
 			Fleet:         fleet,
 			Topic:         spec.Topic,
@@ -173,9 +174,10 @@ func TopicName(spec *v1alpha1.OutboxRelaySpec) string {
 	return fmt.Sprintf("topic %q", spec.EffectiveTopic())
 }
 
-// RegistryName names the spec's schema registry in a message. Its URL cannot have a password.
+// RegistryName names the spec's schema registry in a message. The URL is safe to show, because it
+// cannot contain a password.
 func RegistryName(spec *v1alpha1.OutboxRelaySpec) string {
-	if spec.SchemaRegistry == nil { // Relays of the previous spec may report it.
+	if spec.SchemaRegistry == nil { // Relays with the previous spec may still use a registry.
 		return "the schema registry"
 	}
 	return "the schema registry at " + string(spec.SchemaRegistry.URL)

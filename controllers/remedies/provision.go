@@ -13,14 +13,16 @@ import (
 
 const seeJobLog = "; the Job's log has the error"
 
-// Remedy is what the conditions say about a failure.
+// Remedy describes a failure for a condition: its reason, whether the user has to act, and a
+// message with the fix.
 type Remedy struct {
 	Reason   string
 	Recovery problem.Recovery
 	Message  string
 }
 
-// Provision explains a failed Job of spec.provision. Most causes are those that relays report too.
+// Provision explains why the Job that creates the table and the topic has failed. For problems that
+// relays can have too, such as a wrong password, it reuses their messages.
 func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy {
 	failed := func(recovery problem.Recovery, message string) Remedy {
 		return Remedy{conditions.ReasonProvisionFailed, recovery, message}
@@ -37,7 +39,7 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 		return failed(problem.NeedsUser,
 			"spec.provision.table.ownerURIFrom and spec.database point to different databases: correct one of them")
 	case f.Code == problem.DestinationProtected && f.Refusing != nil:
-		return Remedy{string(f.Code), problem.NeedsUser, Refusal(spec, "", f.Refusal)} // A Job reports its fleet's name.
+		return Remedy{string(f.Code), problem.NeedsUser, Refusal(spec, "", f.Refusal)} // f.Refusal has the fleet's name.
 	case f.Code == problem.DestinationProtected:
 		return Remedy{string(f.Code), problem.NeedsUser, unconfirmedReplacement(spec, f)}
 	case f.Step == report.StepTopic && f.Code == problem.TopicForbidden:
@@ -55,7 +57,9 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 		return failed(problem.Misconfigured, fmt.Sprintf("the database user is not allowed to create or alter table %s, "+
 			"or to grant access to it: give the owner's login in spec.provision.table.ownerURIFrom%s", TableName(spec), seeJobLog))
 	case f.Step != report.StepDatabase && isConnectionProblem:
-		// StepDatabase uses the relays' login. Later steps connect as the table's owner.
+		// A database connection failed after the relays' own login had worked in StepDatabase. It
+		// is most likely the connection that changes the schema, which uses ownerURIFrom if that is
+		// set.
 		return ownerLoginRemedy(problem.Database.Row(f.Code), spec, f.Details)
 	case f.Step == report.StepDatabase && problem.Database.Has(f.Code):
 		return asForRelays(problem.Database)

@@ -53,7 +53,7 @@ func RefusingTopics(topics []report.RefusingTopic) string {
 }
 
 // HeldBackByTopics is the message of the condition Publishing while events wait because partitions
-// or topics are out. topics is empty if they have just recovered.
+// or topics are unavailable. topics is empty if they have just recovered.
 func HeldBackByTopics(spec *v1alpha1.OutboxRelaySpec, topics []report.RefusingTopic) string {
 	message := problem.Publishing.Row(problem.RowsNotServed).Message + ": " + cmp.Or(topicList(topics), "partitions have refused records")
 	if spec.Delivery == v1alpha1.DeliveryExactlyOnce {
@@ -62,7 +62,7 @@ func HeldBackByTopics(spec *v1alpha1.OutboxRelaySpec, topics []report.RefusingTo
 	return message
 }
 
-// WrongTopics names the missing or forbidden topics of rows.
+// WrongTopics returns the message for outbox rows whose topic is missing or forbidden.
 func WrongTopics(topics []report.RefusingTopic, doOthersFlow bool) string {
 	if doOthersFlow {
 		return topicList(topics) + ": events for such a topic wait and are retried, while events for other topics are published"
@@ -96,8 +96,8 @@ func partitionList(partitions []int32) string {
 	}
 }
 
-// behindBreaker lists the dependencies whose problems can trip a circuit breaker. The session that
-// owns the table also meets the problems of database and schema.
+// behindBreaker maps each of a relay's circuit breakers to the kinds of problem that can trip it.
+// Ownership is checked in the database, so database and schema problems trip its breaker too.
 var behindBreaker = map[problem.Dependency][]problem.Dependency{
 	problem.Database:  {problem.Database, problem.Schema},
 	problem.Ownership: {problem.Ownership, problem.Database, problem.Schema},
@@ -105,8 +105,8 @@ var behindBreaker = map[problem.Dependency][]problem.Dependency{
 	problem.Registry:  {problem.Registry},
 }
 
-// CauseOf returns the problem of a dependency that keeps a fleet from publishing, if there is one
-// that this version knows.
+// CauseOf looks up the dependency problem that a relay gives as the reason for not publishing, such
+// as an unreachable broker. isKnown is false if there is none that this operator version knows.
 func CauseOf(p report.Publishing) (row problem.Row, isKnown bool) {
 	return p.Cause.RowIn(behindBreaker[problem.Dependency(p.Dependency)]...)
 }
@@ -116,7 +116,7 @@ func CauseOf(p report.Publishing) (row problem.Row, isKnown bool) {
 func NotPublishing(spec *v1alpha1.OutboxRelaySpec, p report.Publishing) (reason, message string) {
 	symptom := problem.Publishing.Row(p.Code).Message
 	if p.Cause == problem.TableOwnedBy {
-		p.Details = nil // The report has the owner's tag, and the message needs its name.
+		p.Details = nil // They hold only a hash of the owner, which must not be shown as its name.
 	}
 	_, isCausedByWarning := p.Cause.Warning()
 	switch cause, isKnown := CauseOf(p); {

@@ -49,7 +49,7 @@ type Fleet struct {
 	Image string
 	// Architecture restricts the nodes if Image supports only one. Empty means any.
 	Architecture string
-	// PullSecrets are the installation's, in addition to those of the spec.
+	// PullSecrets are the operator-wide image pull Secrets, which are added to those in the spec.
 	PullSecrets []string
 	// Settings is the name of the settings ConfigMap.
 	Settings string
@@ -149,7 +149,7 @@ func arguments(relay *v1alpha1.OutboxRelay) []string {
 		"--grace=" + strconv.Itoa(int(relay.Spec.EffectiveLeaseDurationSeconds())) + "s",
 	}
 	if relay.Spec.LogLevel == v1alpha1.LogDebug {
-		args = append(args, "--verbose") // Every version has this flag, but an older one would refuse a new setting.
+		args = append(args, "--verbose") // A flag, because older images reject unknown settings.
 	}
 	return args
 }
@@ -219,7 +219,7 @@ const labelRevision = "outbox.relayfleet.io/revision"
 
 func revision(relay *v1alpha1.OutboxRelay, fleet Fleet) string {
 	parts := []any{fleet.Image, fleet.Settings, PodOverrides(&relay.Spec)}
-	if relay.Spec.LogLevel == v1alpha1.LogDebug { // The default adds nothing, or an upgrade would replace all relays.
+	if relay.Spec.LogLevel == v1alpha1.LogDebug { // Hashing the default too would replace existing pods.
 		parts = append(parts, relay.Spec.LogLevel)
 	}
 	if relay.Spec.ServiceAccount != nil { // Only a new pod gets a changed role.

@@ -13,7 +13,7 @@ import (
 
 // Azure and Google exchange a token of the fleet's service account for their own. The operator has
 // the kubelet project that token, so the pods need no webhook and no metadata server. The token's
-// audience is the provider's, and no field can choose the API server's.
+// audience is always the cloud provider, so the token cannot be used against the Kubernetes API.
 
 const (
 	identityTokenFile = "identity-token"
@@ -24,8 +24,8 @@ const (
 	identityTokenSeconds = 3600
 )
 
-// BindsCloudRole reports whether the resource itself asks for a cloud identity, rather than an
-// administrator.
+// BindsCloudRole reports whether the spec requests an AWS, Azure or Google identity for its pods. A
+// role that an administrator binds outside the spec does not count.
 func BindsCloudRole(spec *v1alpha1.OutboxRelaySpec) bool {
 	login := spec.Kafka.Authentication
 	mountsDatabaseToken := identityFiles(spec.Database.Identity) != nil

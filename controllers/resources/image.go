@@ -14,8 +14,8 @@ type Image struct {
 	PullSecrets  []string
 }
 
-// Fleet chooses image and settings for a resource's pods. The architecture of a pinned image is
-// unknown.
+// Fleet returns the image, pull Secrets and settings for a resource's pods. If spec.image names
+// another image, its CPU architecture is unknown, so the pods are not restricted to one.
 func (i Image) Fleet(relay *v1alpha1.OutboxRelay, rendered Settings) Fleet {
 	fleet := Fleet{Image: cmp.Or(relay.Spec.Image, i.Name), PullSecrets: i.PullSecrets, Settings: rendered.Name}
 	if fleet.Image == i.Name {

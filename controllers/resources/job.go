@@ -78,8 +78,8 @@ func RecordsFailed(relay *v1alpha1.OutboxRelay) bool {
 	return err == nil && s.RecordsFailed()
 }
 
-// RepublishLimit says which published events the fleet no longer has. It is empty if the fleet
-// keeps all.
+// RepublishLimit returns a warning that events cannot be republished once retention has deleted
+// their rows. It is empty if the fleet keeps all published rows.
 func RepublishLimit(relay *v1alpha1.OutboxRelay) string {
 	s, err := settingsOf(relay)
 	if err != nil {
@@ -165,8 +165,9 @@ func replayPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApp
 	return spec
 }
 
-// jobPod is a relay pod that runs a command once, in a container of that name, without metrics,
-// probes, topology spread and the credentials that only encoding needs.
+// jobPod adapts the relay pod to run one subcommand in a Job, and names the container after it. It
+// drops the metrics port, the probes, the topology spread, and the credentials for the schema
+// registry and the trace collector.
 func jobPod(relay *v1alpha1.OutboxRelay, fleet Fleet, command string) *applycorev1.PodSpecApplyConfiguration {
 	spec := pod(relay, fleet).WithRestartPolicy(corev1.RestartPolicyNever).WithTerminationGracePeriodSeconds(jobGraceSeconds)
 	spec.TopologySpreadConstraints = nil

@@ -42,7 +42,8 @@ func KindOf(object client.Object) string {
 	}
 }
 
-// MetadataOf addresses an OutboxRelay or an OutboxReplay without decoding its spec and status.
+// MetadataOf returns a metadata-only object for an OutboxRelay or OutboxReplay. API requests made
+// with it work even if the stored spec or status cannot be decoded.
 func MetadataOf(object client.Object) *metav1.PartialObjectMetadata {
 	partial := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: object.GetNamespace(), Name: object.GetName()}}
 	partial.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind(KindOf(object)))

@@ -12,8 +12,9 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// annotationCommonKeys lists the keys that a child has from spec.commonMetadata. It tells them from
-// the keys of other tools when the child is no longer applied, or was restored from a backup.
+// annotationCommonKeys records which labels and annotations of a child came from
+// spec.commonMetadata. The operator can then remove them later without touching those of other
+// tools, even from a child that it no longer applies or that was restored from a backup.
 const annotationCommonKeys = "outbox.relayfleet.io/common-metadata"
 
 type commonKeys struct {
@@ -21,8 +22,8 @@ type commonKeys struct {
 	Annotations []string `json:"annotations,omitempty"`
 }
 
-// commonLabels returns the labels of spec.commonMetadata. It leaves out the labels that select
-// children, although the CRD refuses them too.
+// commonLabels returns the labels of spec.commonMetadata. It drops any that would override the
+// operator's own labels, as a safeguard in addition to the CRD's validation.
 func commonLabels(relay *v1alpha1.OutboxRelay) map[string]string {
 	common := stringMap(relay.Spec.CommonMetadata.Labels)
 	for key := range childLabels(relay) {
@@ -48,8 +49,8 @@ func commonAnnotations(relay *v1alpha1.OutboxRelay) map[string]string {
 	return annotations
 }
 
-// WithCommonMetadata returns the labels and annotations of an existing child, with the common ones
-// of the spec in place of those that it got earlier.
+// WithCommonMetadata returns the labels and annotations of an existing child, updated to the
+// current spec.commonMetadata. Keys that the user has removed from that field are dropped.
 func WithCommonMetadata(relay *v1alpha1.OutboxRelay, child metav1.Object) (newLabels, newAnnotations map[string]string) {
 	var earlier commonKeys
 	_ = json.Unmarshal([]byte(child.GetAnnotations()[annotationCommonKeys]), &earlier) // Without the list, nothing is removed.
@@ -72,8 +73,8 @@ func FleetLabels(relay *v1alpha1.OutboxRelay) labels.Set {
 	return all
 }
 
-// PodOverrides is spec.pod with the common metadata. Hashes are taken of this result, so that only
-// a change of the pods' own labels or annotations replaces relays.
+// PodOverrides returns spec.pod with spec.commonMetadata merged in. Callers hash the merged result,
+// so moving a label from one field to the other does not restart the relays.
 func PodOverrides(spec *v1alpha1.OutboxRelaySpec) v1alpha1.PodOverrides {
 	pod := spec.Pod
 	pod.Labels = overlay(spec.CommonMetadata.Labels, pod.Labels)

@@ -19,7 +19,7 @@ var PodMonitorKind = schema.GroupVersionKind{Group: "monitoring.coreos.com", Ver
 func PodMonitor(relay *v1alpha1.OutboxRelay) *unstructured.Unstructured {
 	endpoint := map[string]any{
 		"port": metricsPortName,
-		// The operator's own metrics have the labels namespace and name too.
+		// Add the fleet's name as the label "name", to match the operator's own metrics.
 		"relabelings": []any{map[string]any{
 			"sourceLabels": []any{"__meta_kubernetes_pod_label_app_kubernetes_io_instance"}, "targetLabel": "name",
 		}},

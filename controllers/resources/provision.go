@@ -30,15 +30,15 @@ func ProvisionLabels(relay *v1alpha1.OutboxRelay) labels.Set {
 	return labels.Merge(childLabels(relay), labels.Set{labelComponent: ProvisionContainer, LabelResource: string(relay.UID)})
 }
 
-// ProvisionInputs are the fields that decide what must exist. A change of them needs another run of
-// the Job.
+// ProvisionInputs returns the spec fields that affect the provisioning Job's work. When one of them
+// changes, the Job runs again.
 func ProvisionInputs(spec *v1alpha1.OutboxRelaySpec) (inputs []any) {
 	if spec.Provision.Table != nil {
 		inputs = append(inputs, spec.Provision.Table, spec.Database, spec.EffectiveTable(), spec.Mapping, spec.TopicFrom,
 			spec.Delivery, spec.Ordering, spec.Priority, spec.Retention, spec.WakeUp)
 	}
 	if spec.Provision.Table != nil && spec.Destination.IsProtected() {
-		inputs = append(inputs, "protected") // The table of destinations may be missing.
+		inputs = append(inputs, "protected") // The Job may have to create relayfleet_destination.
 	}
 	if spec.Provision.Topic != nil {
 		inputs = append(inputs, spec.Provision.Topic, spec.Kafka.BootstrapServers, spec.Topic)
@@ -67,7 +67,7 @@ func provisionPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpec
 	spec.Containers[0].Ports = nil
 	if table := relay.Spec.Provision.Table; table != nil {
 		addTableProvision(spec, table)
-	} else if !relay.Spec.Destination.IsProtected() { // The record of the destination says whether the topic may be created.
+	} else if !relay.Spec.Destination.IsProtected() { // With protection, the topic's Job reads the database too.
 		removeVolume(spec, databaseVolume)
 	}
 	if topic := relay.Spec.Provision.Topic; topic != nil {

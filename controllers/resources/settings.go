@@ -116,8 +116,8 @@ func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
 	return s, nil
 }
 
-// destinationVariable is the value of settings.DestinationVariable. It is empty for a fleet that
-// neither protects nor replaces anything, so that such a fleet keeps the pods of earlier versions.
+// destinationVariable encodes spec.destination for the relays' environment. It returns "" if
+// neither protect nor replaces is set, so that pods from before this feature need no restart.
 func destinationVariable(d v1alpha1.Destination) string {
 	if !d.IsProtected() && d.Replaces == nil {
 		return ""
@@ -126,7 +126,7 @@ func destinationVariable(d v1alpha1.Destination) string {
 	return strings.ReplaceAll(string(data), "$", "$$") // The kubelet would expand $(NAME).
 }
 
-// RequiredSubjects are the subjects without which the relays do not start.
+// RequiredSubjects returns the schema registry subjects without which the relays do not start.
 func RequiredSubjects(spec *v1alpha1.OutboxRelaySpec) []string {
 	s, err := settingsOf(&v1alpha1.OutboxRelay{Spec: *spec})
 	if err != nil || s.SchemaRegistry == nil {

@@ -18,7 +18,8 @@ type Caps struct {
 	Current int32
 	// Table says whether the fleet may use its table.
 	Table TableState
-	// WasStandby is set if the last decision was limited by LimitTableOwner.
+	// WasStandby is set if the last decision kept only one relay, because another fleet owned the
+	// table.
 	WasStandby bool
 }
 
@@ -82,8 +83,9 @@ func (c Caps) byShards(d Decision) Decision {
 	return d
 }
 
-// byOwnership keeps one relay while another fleet owns the table, also if reports are missing
-// meanwhile. It adds no relay while all wait for the relays of the previous configuration.
+// byOwnership limits the fleet to one standby relay while another fleet owns the table, and keeps
+// it so if reports go missing. It also prevents an automatic scale-up while all relays wait for
+// those of the previous configuration to release the table.
 func (c Caps) byOwnership(d Decision) Decision {
 	switch {
 	case c.Table == TableOfOtherFleet, c.Table == TableUnchecked && c.WasStandby:
@@ -103,7 +105,7 @@ func (c Caps) uncapped(d Decision) int32 {
 	return max(d.Recommended, d.Desired, c.MinReplicas)
 }
 
-// LimitShards is the number of shards, each of which has one relay.
+// LimitShards caps the size at the number of shards, because only one relay works on a shard.
 var LimitShards = declareLimit("Shards")
 
 // WithShards returns the policy for a fleet that claims by shard.
@@ -112,9 +114,9 @@ func (p Policy) WithShards(shards int32) Policy {
 	return p
 }
 
-// forWholeShards returns the size at which the relays with the most shards keep up, given a load in
-// fully used relays. For example, 31 relays on 32 shards fall behind as soon as 16 do, because one
-// of them still has two shards.
+// forWholeShards raises a required number of relays to allow for shards being indivisible: the
+// relay with the most shards must keep up too. For example, a load of 17 relays on 32 shards needs
+// 32, because with any fewer, some relay has two shards and falls behind.
 func (p Policy) forWholeShards(load float64) float64 {
 	if p.Shards == 0 || load <= 1 {
 		return load

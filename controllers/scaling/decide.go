@@ -14,7 +14,7 @@ type Decision struct {
 	// LimitedBy is empty when Desired is Recommended.
 	LimitedBy Limit
 	Reason    Reason
-	// Message is one sentence with numbers.
+	// Message explains the decision to the user, with the figures behind it.
 	Message string
 }
 
@@ -25,13 +25,13 @@ const (
 	// tolerancePercent is how far the age may exceed the target, or arrivals the throughput, before
 	// that counts. A higher value ignores more noise, but reacts later to real load.
 	tolerancePercent = 10
-	// minStepUp is how many relays a full scale-up may add even if that more than doubles the fleet.
+	// minStepUp lets a small fleet more than double in one step, for example from 1 relay to 5.
 	// With a higher value a small fleet catches up in fewer steps, but can overshoot further.
 	minStepUp = 4
-	// nearLimitPercent is the share of their learned capacity below which relays are assumed to share
-	// a bottleneck, so that the fleet grows by only half. A higher value protects a saturated database
-	// sooner, but slows growth after a mere dip. forgetLowCapacity also assumes that a relay can
-	// easily sustain this share.
+	// nearLimitPercent detects a shared bottleneck. If busy relays publish less than this share of
+	// their measured capacity, the fleet grows by only half per step. A higher value protects a
+	// saturated database sooner, but slows growth after a mere dip. forgetLowCapacity also assumes
+	// that a relay can easily sustain this share.
 	nearLimitPercent = 70
 	// stepDownDivisor limits a scale-down to a quarter of the fleet, or one relay if that is more.
 	// Larger steps free relays sooner, but cause more backlog if they go too far.
@@ -62,7 +62,7 @@ type input struct {
 	// load and required are zero if the backlog is unknown or there is an outage.
 	load     load
 	required int32
-	// wanted is the next size before holds and limits.
+	// wanted is the size that the load calls for, before holdRules and limits are applied.
 	wanted int32
 }
 
@@ -142,8 +142,8 @@ func (in input) drainsWithin(d time.Duration) bool {
 }
 
 // largestStep returns the largest size that the next scale-up may reach. The first step for a
-// backlog only doubles the fleet, unless arrivals exceed its capacity. A backlog can wait for a
-// second step, and too many relays may congest a link that they share.
+// backlog only doubles the fleet, unless arrivals exceed its capacity. Caution is cheap then,
+// because the backlog is not growing, while too many relays could congest a shared network link.
 func (in input) largestStep() int32 {
 	h := in.history
 	switch {
@@ -160,8 +160,8 @@ func (in input) largestStep() int32 {
 	}
 }
 
-// reverts reports whether an ineffective scale-up is still to be undone. The revert lapses at
-// MinReplicas and when the block expires.
+// reverts reports whether an ineffective scale-up is still to be undone. That is no longer the case
+// once the fleet is at MinReplicas, or scale-ups are allowed again (BlockedUntil).
 func (in input) reverts() bool {
 	h := in.history
 	isRevertPending := h.RevertTo > 0 && h.RevertTo < in.current
@@ -201,7 +201,8 @@ func (in input) peakRequired() int32 {
 	return most
 }
 
-// change is the verdict when no hold applies.
+// change returns the size that the load calls for, with its reason. It is used when none of the
+// holdRules applies.
 func (in input) change() verdict {
 	switch {
 	case in.grows():

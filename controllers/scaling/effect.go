@@ -6,12 +6,13 @@ import (
 )
 
 // This file judges whether more relays publish more. They do not if the database, a link or a few
-// hot keys are the bottleneck. A scale-up and a revert are judged alike, by the fleet's throughput
-// at both sizes, and no scale-up follows one without a verdict.
+// hot keys are the bottleneck. After a scale-up, the throughput is compared with the baseline,
+// which is the throughput before it. The next scale-up waits for the result. Undoing a scale-up (a
+// revert) is evaluated in the same way.
 //
-// An outage, a pause of the broker or a checkpoint can only lower the throughput. So one good rate
-// window proves what a size can do, but it takes three to show what it cannot, and a low rate must
-// not become the baseline, because any step would then seem to help.
+// An outage, a pause of the broker or a checkpoint can only lower the throughput. So one fast
+// minute proves that a step has helped, but it takes three slow ones to conclude that it has not.
+// Such a dip must not become the baseline either, because any step would then seem to help.
 
 const (
 	// minEffectPercent is the share of the expected throughput gain that added relays must achieve to
@@ -36,11 +37,13 @@ const (
 	// More windows keep useless relays longer. The rule comes from the simulator, where one slow
 	// minute otherwise reverts a good step.
 	judgedWindows = 3
-	// unsteadyWindows is how many rate windows of good samples make a baseline when gaps are so
-	// frequent that no window is steady. More windows give a truer baseline, but delay the scale-up.
+	// unsteadyWindows is how many minutes (rate windows) to measure the throughput before a
+	// scale-up if every minute is disturbed, for example by outages. The best rate becomes the
+	// baseline. More windows give a truer baseline, but delay the scale-up.
 	unsteadyWindows = 2
-	// shiftPercent is the change in a relay's speed that makes the rates unsteady. A lower value keeps
-	// more slowdowns out of the baseline, but lets noise delay scale-ups.
+	// shiftPercent is how much a relay's speed must change between samples for the rates of the
+	// next minute to count as unreliable. A lower value keeps more slowdowns out of the baseline,
+	// but lets noise delay scale-ups.
 	shiftPercent = 12
 	// shiftInterval is the minimum time between two samples whose speeds are compared. A longer one
 	// detects more gradual changes, but keeps the rates unsteady for longer after each.
@@ -72,15 +75,16 @@ func (h History) measure(policy Policy, sample Sample, interval time.Duration) H
 		// the first minute of a backlog.
 		h = h.unsteadyUntil(b.At.Add(policy.poll() + rateWindow))
 	}
-	// The short backlogs that follow pauses in publishing must not add up to a baseline, because each
-	// of their rates includes such a pause.
+	// Start measuring afresh, unless a size change is being evaluated or a backlog with unsteady
+	// rates continues. Otherwise the short backlogs after separate pauses in publishing would add
+	// up to one measurement, whose rates are all too low.
 	isEvaluating := h.BaselineRate != 0
 	isUnsteadyBacklog := !h.isSteady(b.At) && !h.BehindSince.IsZero()
 	if !isEvaluating && !isUnsteadyBacklog {
 		h.Measured = Measurement{}
 	}
-	// Added relays that stay spares are judged even within the target. Unless the age is low, no
-	// ordinary scale-down would remove them.
+	// If the added relays got no shards, evaluate the scale-up even though the age is within the
+	// target. An ordinary scale-down would remove them only once the age is below lowAge.
 	isWasted := h.hasOnlyAddedSpares(sample) && b.age() >= policy.lowAge()
 	isEvidence := policy.isSaturated(sample) || isWasted
 	includesLargerSize := h.wasScaledDown() && !h.coversOneSize(b.At)
@@ -101,8 +105,8 @@ func (p Policy) isSaturated(s Sample) bool {
 	return isUnhindered && s.Backlog.age() > p.TargetBacklogAge && s.Backlog.throughput() > 0
 }
 
-// hasOnlyAddedSpares is true if a scale-up awaits its verdict, and no more relays have shards than
-// the fleet had before it.
+// hasOnlyAddedSpares reports whether the scale-up under evaluation has added only idle relays: the
+// number of relays with shards is no higher than the previous size.
 func (h History) hasOnlyAddedSpares(s Sample) bool {
 	isEvaluatingScaleUp := h.BaselineRate > 0 && !h.wasScaledDown()
 	if !isEvaluatingScaleUp || !s.allReady() {
@@ -146,8 +150,8 @@ func (h History) hasShifted(sample Sample) bool {
 	return false
 }
 
-// throughput is what the fleet publishes at its present size, and whether that can serve as a
-// baseline.
+// throughput returns the fleet's events per second at its present size. isKnown says whether the
+// rate is reliable enough to compare with the rate after a scale-up.
 func (h History) throughput(sample Sample) (rate float64, isKnown bool) {
 	b := sample.Backlog
 	rate = b.throughput()

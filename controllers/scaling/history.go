@@ -30,11 +30,11 @@ type History struct {
 	PlausibleAt time.Time
 	// BehindSince is when the present backlog began, or zero if the fleet keeps up.
 	BehindSince time.Time
-	// SteadyAt is when the rates will be free of the last gap in the samples, or of the last shift in
-	// the relays' speed.
+	// SteadyAt is when the one-minute rates become reliable again after an outage, missing samples
+	// or a sudden change in the relays' speed.
 	SteadyAt time.Time
 	// Measured is the throughput seen since the last change of size, while that change is being
-	// evaluated. Otherwise it restarts with each sample that is steady or has no backlog.
+	// evaluated. At other times, it accumulates only during a backlog with unsteady rates.
 	Measured Measurement
 	// BaselineRate is the fleet's events per second before the last scale-up or revert. It is 0 once
 	// that change has been judged. BaselineHasOutages is set if recurring outages may have lowered it.
@@ -72,8 +72,9 @@ type Point struct {
 	Required int32
 }
 
-// Observe adds the sample to the history and drops expired points. A sample that is missing or from
-// an outage is a gap. It adds nothing and erases nothing, unless it is longer than all windows.
+// Observe adds the sample to the history and drops expired points. No point is added if the sample
+// is missing or was taken during an outage. Earlier points survive such a gap, unless it lasts
+// longer than Policy.memory.
 func Observe(now time.Time, policy Policy, sample Sample, history History) History {
 	next, isFresh := history.trackReadiness(now, sample), sample.fresh(now, policy)
 	next.Points = policy.recent(now, history.Points)
@@ -87,7 +88,7 @@ func Observe(now time.Time, policy Policy, sample Sample, history History) Histo
 	if sample.outage() || haveSamplesStopped { // The gap may last until the next poll.
 		next.SteadyAt = now.Add(policy.poll() + rateWindow)
 	}
-	if sample.outage() { // A sample that is only missing has cost no throughput.
+	if sample.outage() { // Unlike a missing sample, an outage lowers the throughput.
 		next.Measured.BestBeforeOutage = next.Measured.Best
 	}
 	if !isFresh || !sample.Backlog.At.After(next.Counted.At) {
@@ -108,8 +109,9 @@ func Observe(now time.Time, policy Policy, sample Sample, history History) Histo
 	return next.forgetLowCapacity(now, policy, sample)
 }
 
-// lookBack yields the points, newest first, with the time that has been observed since each. An
-// interval above MaxSampleAge counts as one poll, and one above longestGap ends the sequence.
+// lookBack yields the points, newest first, with the time that has been observed since each. A gap
+// between samples that exceeds MaxSampleAge counts as just one poll interval, and the iteration
+// stops at a gap that exceeds longestGap.
 func (p Policy) lookBack(now time.Time, points []Point, longestGap time.Duration) iter.Seq2[time.Duration, Point] {
 	return func(yield func(time.Duration, Point) bool) {
 		later, observed := now, time.Duration(0)
@@ -135,7 +137,8 @@ func (p Policy) memory() time.Duration {
 	return max(p.ScaleUpWindow, p.ScaleDownWindow, judgedWindows*rateWindow) + p.MaxSampleAge
 }
 
-// recent returns the points that are still within a window. Appending to them makes a copy.
+// recent returns the points that are no older than p.memory, in observed time. Appending to them
+// makes a copy.
 func (p Policy) recent(now time.Time, points []Point) []Point {
 	first := len(points)
 	for observed := range p.lookBack(now, points, p.memory()) {
@@ -253,10 +256,10 @@ func (h History) mayLowerCapacity(now time.Time, b *Backlog) bool {
 	return h.isLongBehind(b.At)
 }
 
-// forgetLowCapacity forgets a learned capacity that is below a rate which relays have sustained
-// easily. Such a value stems from a slowdown and keeps the fleet too large, so no backlog ever
-// corrects it. If the relays are still slow, forgetting shrinks the fleet too far once. It
-// therefore waits for slowTime, and until only the capacity prevents a scale-down.
+// forgetLowCapacity resets PerRelay if it is below a rate that relays have sustained easily. Such a
+// value was measured during a slowdown. It keeps the fleet so large that no backlog arises in which
+// to measure again. If the relays are still slow, a reset shrinks the fleet too far, so it happens
+// only after slowTime, and only if the low value is what prevents a scale-down.
 func (h History) forgetLowCapacity(now time.Time, policy Policy, sample Sample) History {
 	calm := h.calmFor(now, policy, policy.low)
 	h.WithEase = max(h.WithEase, h.PerRelay*nearLimitPercent/100)
@@ -294,7 +297,7 @@ func (h History) Scaled(now time.Time, sample Sample, decision Decision) History
 		h.BaselineRate, _ = h.throughput(sample)
 		h.BaselineHasOutages = h.hasRecurringOutages(sample.Backlog.At)
 	}
-	if decision.Reason == BacklogLow { // The load has passed, and the smaller fleet may gain from relays again.
+	if decision.Reason == BacklogLow { // The load has passed, so allow scale-ups again.
 		h.BlockedUntil = time.Time{}
 	}
 	h.LastScale, h.From, h.To, h.Measured = now, sample.Current, decision.Desired, Measurement{}
@@ -306,7 +309,8 @@ func (h History) Scaled(now time.Time, sample Sample, decision Decision) History
 func (h History) CompleteAt(policy Policy) time.Time { return h.Since.Add(policy.ScaleDownWindow) }
 
 // heldFor is how long the newest points have met the condition without a gap, or negative if the
-// newest one does not. The backlogs of separate outages must not add up to a reason to grow.
+// newest one does not. It stops at a gap in the samples, so that short backlogs from separate
+// outages do not add up and trigger a scale-up.
 func (h History) heldFor(now time.Time, policy Policy, condition func(Point) bool) time.Duration {
 	return timeWhile(policy.lookBack(now, h.Points, policy.MaxSampleAge), condition)
 }
@@ -332,7 +336,7 @@ type Saved struct {
 	LastScale    time.Time
 	From, To     int32
 	BlockedUntil time.Time
-	// These fields are those of History.
+	// See the fields of the same names in History.
 	PerRelay, WithEase, BaselineRate float64
 	BaselineHasOutages               bool
 }
@@ -346,8 +350,8 @@ func (h History) Saved() Saved {
 	}
 }
 
-// Restore rebuilds a history after a restart. Its windows are empty, which prevents a scale-down
-// for one window. The evaluation of a scale-up or a revert starts again.
+// Restore rebuilds a history after a restart. It has no samples yet, so the fleet cannot shrink for
+// one ScaleDownWindow. The evaluation of a scale-up or a revert starts again.
 func Restore(k Saved) History {
 	return History{
 		LastScale: k.LastScale, From: k.From, To: k.To, BlockedUntil: k.BlockedUntil,

@@ -124,9 +124,10 @@ func keyParallelism(in input) (verdict, bool) {
 	return v, true
 }
 
-// headOfLineBlocked explains why blocked rows cause no scale-up, unless other rows are over the
-// target. It prevents a scale-down only if the capped count found nothing but blocked rows, because
-// eligible rows may follow them.
+// headOfLineBlocked keeps the size while rows wait behind an earlier event of their key, so that
+// the status names this cause. It does not apply if other rows are over the target. It prevents a
+// scale-down only if the relay reached its count limit on blocked rows alone, because publishable
+// rows may follow them.
 func headOfLineBlocked(in input) (verdict, bool) {
 	b := in.sample.Backlog
 	if !in.hasLoad() || b.Blocked == 0 {
@@ -174,8 +175,8 @@ func stabilizing(in input) (verdict, bool) {
 		in.current, seconds(max(0, held)), seconds(window)), held < window
 }
 
-// effectUnknown holds a scale-up until the previous one has its verdict, and until there is a
-// baseline to judge it by.
+// effectUnknown delays a scale-up until the previous one has been evaluated, and until the current
+// throughput is known. Without that figure, the operator could not tell whether the step helps.
 func effectUnknown(in input) (verdict, bool) {
 	ignoresEffect := in.policy.Ineffective == Ignore
 	if !in.grows() || ignoresEffect || in.current >= in.policy.maxSize() {

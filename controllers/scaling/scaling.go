@@ -39,8 +39,8 @@ type Policy struct {
 	Cooldown time.Duration
 	// Ineffective is the action when added relays do not raise throughput.
 	Ineffective Ineffective
-	// MaxSampleAge is the age at which a sample is stale, and the longest interval that counts as
-	// observed.
+	// MaxSampleAge is the age at which a sample is stale. A longer interval between two samples
+	// counts as a gap in the history.
 	MaxSampleAge time.Duration
 }
 
@@ -66,7 +66,7 @@ const (
 type Availability int
 
 const (
-	// Unknown: no relay has reported. This does not hold the size.
+	// Unknown: no relay has reported. This alone does not pause scaling.
 	Unknown Availability = iota
 	// Available: at least one relay can use it.
 	Available
@@ -123,11 +123,11 @@ type Backlog struct {
 	Inserted *int64
 	// PublishedPerMinute is the fleet's total for the last minute.
 	PublishedPerMinute *int64
-	// Busy is nil if the relays do not report it.
+	// Busy is how long the relays worked at full speed in the last minute, or nil if unreported.
 	Busy *Busy
-	// ActiveKeys limits parallelism under key ordering. It is nil without ordering, or if there are
-	// more keys than a fleet can have relays. With Policy.Shards, it counts the shards that have
-	// eligible rows.
+	// ActiveKeys counts the keys with waiting events, which bounds how many relays can work at
+	// once. It is nil without ordering, or if there are more keys than a fleet can have relays.
+	// With Policy.Shards, it counts the shards that have eligible rows.
 	ActiveKeys *int64
 	// Blocked counts due rows blocked by an earlier event of their key that is FAILED or awaits a
 	// retry. Eligible excludes them.
@@ -167,9 +167,9 @@ func (b *Backlog) keepsUp() bool {
 	return hasTimeToSpare && hasFewRows
 }
 
-// age is how long the oldest row has waited for a relay. A row can be old when it arrives, because
-// the application sets its time, or because its transaction was long. That age is no sign of too
-// few relays.
+// age returns the backlog age that scaling uses: that of the oldest eligible row, or 0 if the
+// relays keep up. A row can already be old when it appears, because the application sets its
+// timestamp or its transaction was long, and more relays would not change that.
 func (b *Backlog) age() time.Duration {
 	if b.keepsUp() {
 		return 0
@@ -185,8 +185,8 @@ func (b *Backlog) published() float64 {
 	return float64(*b.PublishedPerMinute) / rateWindow.Seconds()
 }
 
-// throughput is the fleet's events per second while it is behind. In the first minute of a backlog,
-// that is more than published.
+// throughput returns the fleet's events per second while its relays are busy. Early in a backlog
+// this exceeds b.published, whose one-minute average still includes idle time.
 func (b *Backlog) throughput() float64 {
 	if !b.wasBusy() {
 		return b.published()

@@ -19,8 +19,8 @@ type load struct {
 	// recentArrivals is the current arrival rate, which follows a change within two samples. It
 	// ignores a single burst, which counts as backlog.
 	recentArrivals float64
-	// mayBeBurst is set while the history has a single interval, as after a restart, which cannot tell
-	// a burst from a rate.
+	// mayBeBurst is set while there are only two samples, as after a restart. That is too few to
+	// tell a one-off burst from a lasting arrival rate.
 	mayBeBurst bool
 	// throughput is the fleet's events per second while it is behind.
 	throughput float64
@@ -50,8 +50,8 @@ func loadOf(b *Backlog, h History) load {
 	return l
 }
 
-// lastMinuteOf returns the fewest of the newest points that span a rate window, or all of them.
-// There are at least two.
+// lastMinuteOf returns the shortest suffix of points that spans a minute, or all points if they
+// span less. The caller passes at least two.
 func lastMinuteOf(points []Point) []Point {
 	newest := points[len(points)-1]
 	for i, p := range slices.Backward(points) {
@@ -80,8 +80,9 @@ func lastingRate(points []Point, rate func(from, to Point) float64) float64 {
 const estimateErrorPercent = 10
 
 // arrivalsByGrowth derives the arrival rate from the growth of the backlog. It returns 0 unless
-// that rate is clearly above the one from PostgreSQL's insert counter. The counter includes the
-// inserts of a procedure only when it returns, even if it commits in between.
+// that rate is clearly above the one from PostgreSQL's insert counter. The counter can lag: it
+// shows a stored procedure's inserts only when the procedure returns, even if it commits in
+// between.
 func arrivalsByGrowth(minute []Point, l load) float64 {
 	first, newest := minute[0], minute[len(minute)-1]
 	span := newest.At.Sub(first.At)
@@ -143,8 +144,8 @@ func (b *Backlog) waiting(policy Policy, before Count) float64 {
 	counted := float64(max(0, b.Eligible))
 	passed := b.At.Sub(before.At)
 	hasCounters := b.PublishedPerMinute != nil && b.Inserted != nil && before.Inserted != nil
-	// Extrapolating needs the counters and a recent count. It also needs a backlog without blocked
-	// rows, because their inserts would count as work for the relays.
+	// Extrapolating needs the counters and a recent count. It is also skipped if rows are blocked:
+	// the insert counter includes them, so they would be mistaken for rows that relays can publish.
 	if !hasCounters || b.Blocked > 0 || passed > policy.MaxSampleAge {
 		return counted
 	}
@@ -161,8 +162,8 @@ const maxRequired = 10_000
 // over the target for 5.2 minutes instead of 2.0.
 func (p Policy) plannedDrain() time.Duration { return p.CatchUp / 3 }
 
-// capacity is what one relay can publish. In a lasting backlog that may be less than the fleet has
-// learned.
+// capacity returns the events per second that one relay can publish. That is PerRelay, or the
+// current rate per relay if that is lower during a lasting backlog.
 func (h History) capacity(now time.Time, policy Policy, sample Sample) float64 {
 	// If all relays work at full speed on a lasting backlog, their present rate is their limit.
 	if rate, _ := h.throughput(sample); policy.isSaturated(sample) && sample.Spares == 0 && h.isLongBehind(now) {
