@@ -49,7 +49,7 @@ func (f *selectionFlags) add(c *cobra.Command, limit int64) {
 	c.Flags().Int64Var(&f.rows.Limit, "limit", limit, "the maximum number of events, oldest first")
 }
 
-// anyTime is the end of a selection that has no time limit. It is later than any failure.
+// anyTime is the end of the time range if the user gives none. It is later than any failure.
 var anyTime = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func (f *selectionFlags) load() (settings.Settings, settings.ReplaySelection, error) {
@@ -132,7 +132,7 @@ ID is the primary key of the row, as "relayfleet failed list" prints it.`,
 			if len(found) == 0 {
 				return fmt.Errorf("no FAILED row has the primary key %q", args[0])
 			}
-			for _, one := range found { // Several partitions can have a row with this id.
+			for _, one := range found { // In a partitioned table, several rows can have this id.
 				if err := writeOne(c.OutOrStdout(), one, payload); err != nil {
 					return err
 				}

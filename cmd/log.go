@@ -30,7 +30,8 @@ func resourceAttr(key, namespace, name string) slog.Attr {
 	return slog.String(key, path.Join(namespace, name))
 }
 
-// maxLogged limits logged errors, which may quote a server's response of any length.
+// maxLogged is the length in bytes at which a logged error is cut off. An error may quote a
+// server's response of any length.
 const maxLogged = 4000
 
 func truncateError(_ []string, a slog.Attr) slog.Attr {

@@ -98,7 +98,8 @@ func runManager(c *cobra.Command, f managerFlags) error {
 // namespaceFile holds the namespace of a pod's service account.
 const namespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace"
 
-// locate finds out where the manager runs, which decides its identity among other managers.
+// locate sets the options that say where the manager runs: its pod, its namespace, and whether it
+// is outside the cluster. Managers tell each other apart by these.
 func (f *managerFlags) locate() error {
 	o := &f.options
 	o.Pod.Name, o.Pod.Namespace, o.OutOfCluster = os.Getenv("POD_NAME"), os.Getenv("POD_NAMESPACE"), f.kubeconfig != ""

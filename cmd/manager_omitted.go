@@ -20,8 +20,8 @@ import (
 // managerProgram is the binary that includes the operator. The image has it next to this one.
 const managerProgram = "relayfleet-manager"
 
-// addManager adds a manager command that executes managerProgram. Kubernetes' libraries would cost
-// every relay 20 MB (decision 0015).
+// addManager adds a manager command that executes managerProgram. The operator is a separate binary
+// because linking Kubernetes' libraries would cost every relay 20 MB (decision 0015).
 func addManager(root *cobra.Command) {
 	root.AddCommand(&cobra.Command{
 		Use:                "manager",

@@ -124,8 +124,8 @@ column in batches, and for --existing-rows skip.`,
 					fmt.Errorf("nothing was changed, because relays cannot use the table: %w", left.Refusal()),
 				)
 			case !changes.DryRun:
-				// Show a conflict with the recorded destination, but do not fail the migration for
-				// it: the table itself is ready.
+				// Tell the user if another fleet has reserved the table for a different topic, but
+				// do not fail the migration for that: the table itself is ready.
 				shown, _ := checker.WithDestination(c.Context(), left, s)
 				return errors.Join(writeReport(c.ErrOrStderr(), "text", shown), verdict(left))
 			case !missing:

@@ -97,7 +97,7 @@ func (f *printFlags) presetDDL() (string, error) {
 		ExactlyOnce: delivery == settings.ExactlyOnce,
 	}
 	if f.retention {
-		use.Retention = &sqlstore.Retention{Window: time.Hour} // Every window needs the same index.
+		use.Retention = &sqlstore.Retention{Window: time.Hour} // The duration does not affect the DDL.
 	}
 	table, err := parseTable(f.source.table)
 	if err != nil {

@@ -114,7 +114,8 @@ func (f *settingsFlags) isWrittenByOperator() bool {
 	return err == nil && settings.Sets(data, "fleet.uid")
 }
 
-// plaintextScheme precedes the broker addresses that Testcontainers and Java clients give.
+// plaintextScheme is a prefix that Testcontainers and Java clients put before broker addresses.
+// --brokers accepts and ignores it.
 const plaintextScheme = "PLAINTEXT://"
 
 func isMisplacedURI(value string) bool {

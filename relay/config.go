@@ -29,8 +29,8 @@ func brokerConfig(s settings.Settings, name string) publish.Config {
 	c := publish.Config{
 		Kafka: s.Kafka, Topic: s.Topic, ClientID: clientName(name),
 		Ordered: s.Ordering.Mode == settings.OrderKey,
-		// Half of the lease is the limit, because a batch may first wait for another one, and must still
-		// be settled within its lease.
+		// The broker gets only half of the lease to replicate a batch. The batch may first wait for
+		// another one, and its outcome must still be recorded before the lease ends.
 		ReplicationTimeout: s.Lease() / 2,
 	}
 	if s.Mapping.Preset == settings.PresetDebezium {
@@ -67,7 +67,8 @@ func storeConfig(s settings.Settings, m outbox.Mapping) sqlstore.Config {
 	}
 }
 
-// MissingFeatures returns the capabilities that the table lacks, for the report.
+// MissingFeatures lists the optional features that the table lacks, such as a FAILED status, for
+// the relay's status report.
 func MissingFeatures(s settings.Settings) []string {
 	m := s.TableMapping()
 	var missing []string

@@ -95,7 +95,7 @@ func ensureTopic(
 	err = producer.Probe(ctx)
 	if err != nil && Diagnose(pipeline.Broker, err).Code == problem.TopicMissing {
 		if refused, ok := errors.AsType[*destination.RefusedError](limits.Topic); ok {
-			refused.Own.ClusterID, _ = producer.ClusterID(ctx) // The message can do without it.
+			refused.Own.ClusterID, _ = producer.ClusterID(ctx) // The id is only for the error message.
 		}
 		return false, &problem.Problem{Code: problem.DestinationProtected, Err: limits.Topic}
 	}
@@ -134,8 +134,8 @@ func (r *Relay) applySchema(ctx context.Context, db *postgres.DB) error {
 	case err == nil:
 		err = blockingFindings(left)
 	case postgres.Classify(err).Code == problem.PermissionDenied && checker.Check(ctx) == nil:
-		// Relays can use the table as it is. Its owner may add the rest, which the relay logs as
-		// findings.
+		// The role may not alter the table, but relays can use it as it is. The schema check logs
+		// the optional parts that are missing, which the table's owner can add.
 		return nil
 	}
 	if err != nil && postgres.Classify(err).Code != problem.Unreachable {

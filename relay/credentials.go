@@ -21,8 +21,9 @@ func (r *Relay) reloadCredentials(ctx context.Context) {
 		r.followCredentials(report.OfDatabase, pipeline.Database, r.logged("database", r.db.Refresh)),
 		r.followCredentials(report.OfBroker, pipeline.Broker, r.logged("broker", r.producers[0].Credentials().Refresh)),
 	}
-	// The clients of the schema registry and the collector log their own failures. Their errors have
-	// the same form, so those of the collector are diagnosed like those of the registry.
+	// The clients of the schema registry and the trace collector log their own failures. Both
+	// return the same type of error, so the collector's are also classified as
+	// pipeline.SchemaRegistry.
 	if r.registry != nil {
 		jobs = append(jobs, r.followCredentials(report.OfRegistry, pipeline.SchemaRegistry, r.registry.CheckCredentials))
 	}

@@ -21,34 +21,36 @@ const (
 	// drainEvery is how often a drain checks whether it is done. It samples the table for that only
 	// while the relay is idle.
 	drainEvery = 50 * time.Millisecond
-	// outagePatience is how long a drain waits for an outage to end or a retry to succeed. The default
-	// backoff gives three attempts.
+	// outagePatience is how long a drain waits for an outage to end or a retry to succeed. With the
+	// default backoff, an event gets three attempts in that time.
 	outagePatience = 30 * time.Second
 	// mistakePatience replaces outagePatience for causes that need a user, such as a wrong password.
 	// It is long enough for a topic that was just created to appear.
 	mistakePatience = 2 * time.Second
-	// The store unblocks blocked events in rounds of 200 keys, and a sample does not show whether more
-	// rounds will follow. So while events are blocked, a drain waits for unblockWait plus
-	// unblockWaitPerEvent for each of them, which leaves time for all rounds.
+	// An event that was blocked by an earlier one of its key does not become eligible at once: the
+	// store works through 200 keys at a time, and a backlog sample does not show whether it has
+	// finished. So while events are blocked, a drain waits for unblockWait, plus
+	// unblockWaitPerEvent for each of them.
 	unblockWait, unblockWaitPerEvent = time.Second, 2 * time.Millisecond
 )
 
-// Drain ends a relay when nothing is left that can be published: either in the whole table, or
-// among the rows that were committed when the drain began (drain_start.go). Its Observe must be
-// among the relay's observers.
+// Drain implements `relay --drain`. It stops the relay when nothing is left that can be published:
+// either in the whole table, or among the rows that were committed when the drain began
+// (drain_start.go). Register its Observe method as an observer of the relay.
 type Drain struct {
 	mu sync.Mutex
 	// idle is set if a claim has found nothing since the last sample.
 	idle     bool
 	inFlight int
-	// progressAt is when events were last resolved, by this relay or another. It starts at the first
-	// claim, because Create may take any time to build an index.
+	// progressAt is when an event was last published or marked FAILED, by any relay. It is zero
+	// until the first claim, so that a slow index build by --create does not count as a lack of
+	// progress.
 	progressAt time.Time
 	outages    map[pipeline.Dependency]outage
 	// refused has the reason for each event that waits for a retry, by row.
 	refused map[string]string
-	// postponed counts the refusals since the last sample. A refused event is no longer due, so the
-	// next sample shows fewer events, and that must not count as progress.
+	// postponed counts the events that were refused since the last backlog sample. They are no
+	// longer due, so the next sample shows fewer events, and that must not count as progress.
 	postponed int
 	// last is the newest sample. busyAt is when a sample last showed eligible or claimed events, or a
 	// change in the number of blocked events.
@@ -70,7 +72,7 @@ func NewDrain() *Drain {
 	return &Drain{outages: map[pipeline.Dependency]outage{}, refused: map[string]string{}}
 }
 
-// Observe is a pipeline.Observer.
+// Observe tracks the relay's claims, outcomes and outages. It is a pipeline.Observer.
 func (d *Drain) Observe(notice pipeline.Notice) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -147,7 +149,7 @@ func (d *Drain) Run(ctx context.Context, r *Relay, work func(context.Context) er
 	return left, err
 }
 
-// drainedTable is what a drain needs of the outbox.
+// drainedTable holds the queries that a drain runs on the outbox table, and the table's properties.
 type drainedTable struct {
 	sample       func(context.Context) (event.Backlog, error)
 	list         lister

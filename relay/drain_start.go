@@ -14,7 +14,8 @@ import (
 // drain also tracks the rows that were committed at its start, and ends when those are published.
 // Until then, the relay publishes newer rows as usual.
 
-// listingPace spaces the listings, which are the queries for the rows that are left.
+// listingPace sets the wait between two listings, the queries for the rows that a drain still has
+// to publish.
 var listingPace = job.Pace{Factor: 20, Min: time.Second, Max: 10 * time.Second}
 
 // lister lists the rows that a drain still waits for (see sqlstore.Table.RowsLeft). Its first
@@ -42,18 +43,20 @@ func (r *Relay) listerOfRowsLeft() lister {
 // rowsLeft has the rows that were committed when the drain began and are still unpublished, as far
 // as the listings have shown them.
 type rowsLeft struct {
-	// isDue has an entry for each row, by id.
+	// isDue says for each row id whether the row is due now, or only later.
 	isDue map[string]bool
-	// isComplete is set if the latest listing had room for all rows that are due.
+	// isComplete is set if the latest listing returned all due rows, without reaching its row
+	// limit.
 	isComplete bool
 }
 
 // next returns the state after another listing.
 //
-// If the table has no rising number, a listing may include rows that were inserted after the start.
-// They must not keep the drain running, so next ignores a row that the previous complete listing
-// did not have. That rule would be wrong with ordering by key, where a listing has only the first
-// row of each key. It is not needed there either, because ordering requires rising numbers.
+// Without a column that increases with every insert, a listing may include rows that were inserted
+// after the drain began. They must not keep the drain running, so next ignores a row that the
+// previous complete listing did not have. With ordering by key it accepts all rows: such a table
+// always has that column, and a listing shows only the first row of each key, so older rows keep
+// appearing.
 func (l rowsLeft) next(listed []sqlstore.WaitingRow, isOrdered bool) rowsLeft {
 	due := 0
 	for _, row := range listed {
@@ -94,7 +97,7 @@ func (l rowsLeft) hasAllOf(earlier rowsLeft) bool {
 	return true
 }
 
-// among returns the refusals that concern rows in l.
+// among returns the entries of refused whose rows are in l.
 func (l rowsLeft) among(refused map[string]string) map[string]string {
 	refused = maps.Clone(refused)
 	maps.DeleteFunc(refused, func(row, _ string) bool { return !l.has(row) })
@@ -111,8 +114,8 @@ func (d *Drain) isStartPublished(ctx context.Context, table drainedTable) (bool,
 		d.mu.Unlock()
 		return false, nil
 	}
-	// If a retry succeeds during the listing, the rows behind it are missing from the list and still
-	// unpublished.
+	// Remember which events wait for a retry before the query. If a retry succeeds while the query
+	// runs, the result lacks the later rows of that key, and the drain would end too early.
 	refusedBefore := maps.Clone(d.refused)
 	d.mu.Unlock()
 

@@ -29,9 +29,9 @@ func (r *Relay) jobs() []job.Job {
 	}
 }
 
-// jobsUntilLastSettle are the background jobs that go on during a shutdown, until the last batch is
-// settled. They hold locks, wake the claimer or export spans, which a handover and the batches in
-// flight still need.
+// jobsUntilLastSettle returns the background jobs that keep running during a shutdown, until the
+// outcome of the last batch is recorded. The relay still publishes during that time, so it needs
+// its locks, its notifications and the export of spans.
 func (r *Relay) jobsUntilLastSettle() []job.Job {
 	return []job.Job{r.keepShards, r.countShards, r.keepWakeUpLock, r.listen, r.exportSpans}
 }
@@ -116,8 +116,8 @@ const (
 func (r *Relay) watchBroker(ctx context.Context) {
 	for job.Sleep(ctx, watchBrokerEvery) == nil {
 		r.hasSent.Store(false)
-		// A broker that counts as available but fails the request is asked again after a pause. In
-		// every other case, and on shutdown, this round is over.
+		// Check the broker, unless it is already known to be down. Only if that check fails, wait
+		// and check a second time.
 		if !r.BrokerAvailable() || r.askBroker(ctx) == nil || job.Sleep(ctx, askAgainAfter) != nil {
 			continue
 		}
@@ -141,8 +141,9 @@ func (r *Relay) askBroker(ctx context.Context) error {
 }
 
 const (
-	// watchLimitsEvery bounds how long an event for a working topic waits when all earlier events were
-	// for a failing topic, which has tripped the circuit breaker. See lookForWorkingTopics.
+	// watchLimitsEvery is the wait between two rounds of watchKafkaCluster. When claims have
+	// stopped because all known topics fail, it bounds how late an event for a working topic is
+	// noticed. See lookForWorkingTopics.
 	watchLimitsEvery = 500 * time.Millisecond
 	// lookTimeout limits lookForWorkingTopics, so that a slow server cannot stall
 	// watchKafkaCluster.
@@ -196,10 +197,10 @@ func (r *Relay) noticeKafkaCluster(last, state publish.ClusterSnapshot) {
 	}
 }
 
-// lookForWorkingTopics reads the topics of recent rows from the table when every topic that the
-// producers know is failing. The circuit breaker is tripped then, so no claim would discover events
-// for a topic that works. Otherwise it probes the fleet's own topic until that has worked once,
-// which Ready needs. It ignores errors, because the circuit breakers report them.
+// lookForWorkingTopics looks for a topic that accepts records. If all known topics fail, claims
+// have stopped and cannot discover events for other topics, so it reads the topics of recent rows
+// from the table. Otherwise it probes the fleet's own topic until that has worked once, which Ready
+// requires. It ignores errors, because the circuit breakers report them.
 func (r *Relay) lookForWorkingTopics(ctx context.Context, state publish.ClusterSnapshot) {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
@@ -239,8 +240,9 @@ func (r *Relay) keepShards(ctx context.Context) {
 	}
 }
 
-// connectSpare keeps the workers of a spare connected to Kafka, so that a takeover waits for no
-// login. It leaves it to the broker's circuit breaker to report failures.
+// connectSpare keeps the workers of a standby relay connected to Kafka, so that they need not log
+// in first when the relay takes over shards. It ignores errors, because the broker's circuit
+// breaker reports them.
 func (r *Relay) connectSpare(ctx context.Context) {
 	store, isByShard := r.store.(*shards.Store)
 	for isByShard && ctx.Err() == nil {
@@ -257,9 +259,9 @@ func (r *Relay) connectSpare(ctx context.Context) {
 	}
 }
 
-// connectOneWorker keeps a worker of an idle relay connected to Kafka, so that batches need not
-// take the health check's connections if the broker begins to refuse new ones. It leaves it to the
-// broker's circuit breaker to report failures.
+// connectOneWorker keeps at least one worker connected to Kafka, even while the relay is idle. If
+// the broker begins to refuse new connections, the relay can then publish without borrowing those
+// of the health check. It ignores errors, because the broker's circuit breaker reports them.
 func (r *Relay) connectOneWorker(ctx context.Context) {
 	for job.Sleep(ctx, time.Second) == nil {
 		if r.BrokerAvailable() {

@@ -179,9 +179,9 @@ func ProvisionTopic(ctx context.Context, s settings.Settings, topic publish.NewT
 	}
 }
 
-// readCreationLimits reads whether the recorded destination forbids a new table or topic. It
-// connects only if the fleet protects its destination. For any other fleet, the Job that creates
-// the topic has no database login.
+// readCreationLimits reads from relayfleet_destination whether the fleet may create a new table or
+// topic. Without destination.protect there are no limits, and it must not connect, because a Job
+// that only creates the topic then has no database login.
 func readCreationLimits(ctx context.Context, s settings.Settings) (destination.Limits, error) {
 	if !s.Destination.IsProtected() {
 		return destination.Limits{}, nil

@@ -67,17 +67,19 @@ type Relay struct {
 	ownership *ownership.Ownership
 	// destination checks and updates the record of where the table's events go.
 	destination *destination.Guard
-	// ownsTable is the result of the latest keepTable.
+	// ownsTable is set if the latest ownership check (keepTable) found that this fleet owns the
+	// table.
 	ownsTable  atomic.Bool
 	otherFleet otherFleet
 	checker    *schema.Checker
 	auditor    *audit.Auditor
-	// A relay has at most one of listener and waker.
+	// listener receives notifications from the user's own trigger, and waker from the trigger
+	// relayfleet_wake. At most one of them is set.
 	listener *postgres.Listener
 	waker    *wakeup.Waker
-	// producers has one entry per worker, and one more at the end for health checks, so that they
-	// do not wait for a send. Workers borrow that one only if the broker admits none of them, because
-	// the relay could not publish at all otherwise.
+	// producers has one entry per worker, and one more at the end for health checks, so that a
+	// check never waits for a send. Workers borrow that one only if none of them can connect to the
+	// broker.
 	producers    []*publish.Producer
 	kafkaCluster *publish.ClusterState
 	// hasSent is set by each published batch, and cleared by watchBroker.

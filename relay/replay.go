@@ -19,8 +19,8 @@ const (
 	// manyRows.
 	longSearchTimeout = 30 * time.Minute
 	manyRows          = 1_000_000
-	// outcomeTimeout is how long a replay waits for the next outcome of its events. Relays find due
-	// rows within a second or two.
+	// outcomeTimeout is how long a replay waits for relays to publish or fail another of the events
+	// that it has requeued. Relays find due rows within a second or two.
 	outcomeTimeout = 3 * time.Second
 )
 

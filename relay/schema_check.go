@@ -16,11 +16,10 @@ import (
 
 const (
 	schemaCheckEvery = 5 * time.Minute
-	// blockedCheckEvery is the wait before the next full check after one whose findings have stopped
-	// claims.
+	// blockedCheckEvery replaces schemaCheckEvery while a problem with the table stops claims.
 	blockedCheckEvery = 5 * time.Second
-	// standbyCheckEvery replaces schemaCheckEvery while a synchronous standby is missing. A standby
-	// that only restarts is soon back, and the warning that commits wait should then end soon too.
+	// standbyCheckEvery replaces schemaCheckEvery while a synchronous standby is missing, so that
+	// the warning clears soon after the standby is back.
 	standbyCheckEvery = 30 * time.Second
 )
 
@@ -57,7 +56,8 @@ func untilNextCheck(findings []schema.Finding) time.Duration {
 	return job.Jittered(schemaCheckEvery)
 }
 
-// checkAndSignal returns the check that a changed table must pass before the next claim.
+// checkAndSignal returns the schema check that an altered table must pass before the next claim.
+// Each success sends a signal on passed, without blocking.
 func checkAndSignal(checker *schema.Checker, passed chan<- struct{}) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if err := checker.Check(ctx); err != nil {
@@ -98,8 +98,8 @@ func PrintSchema(s settings.Settings, changes schema.Changes) (string, error) {
 func (r *Relay) checkDatabase(ctx context.Context) error {
 	refused := r.db.Refresh(ctx)
 	err := r.checker.Check(ctx)
-	// The lock may belong to an earlier check, whose transaction hangs while it records that relays
-	// serve the table.
+	// A lock timeout can mean that an earlier schema check has left a hung transaction that still
+	// holds its locks. End such transactions, so that the next check can pass.
 	if postgres.IsLockTimeout(err) {
 		r.ownership.EndHungTransactions(ctx)
 	}
@@ -122,8 +122,8 @@ func OpenChecker(s settings.Settings) (checker *schema.Checker, closeAll func(),
 	return openChecker(s, databaseConfig(s, "schema"))
 }
 
-// OpenOwnerChecker is OpenChecker for changes to the table. The URL or the URI file of s is that of
-// the table's owner.
+// OpenOwnerChecker returns a schema checker that can also change the table. The database login in s
+// must be that of the table's owner.
 func OpenOwnerChecker(s settings.Settings) (checker *schema.Checker, closeAll func(), err error) {
 	s = ownersSettings(s)
 	config := schema.AdminConfig(databaseConfig(s, "schema"), s.Database.URIFile)

@@ -16,8 +16,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// store is what a relay needs of both stores: the one that claims by shard, and the one that claims
-// in rows.
+// store is the interface to the outbox table. shards.Store implements it by locking shards, and
+// rows.Store by writing claims into the rows.
 type store interface {
 	pipeline.Store
 	NewProbe() event.Probe
@@ -73,9 +73,9 @@ func (r *Relay) hasWork() bool {
 	return !isByShard || store.HasShards()
 }
 
-// afterHandOver returns the context under which the relay claims. With claims by shard it outlives
-// ctx until another relay is ready to take the shards, or none is to be expected, so that events do
-// not wait during a shutdown.
+// afterHandOver returns the context whose end stops the relay's claims. With claims by shard, it
+// ends later than ctx: when another relay is ready to take over the shards, or none is expected.
+// Events thus keep flowing during a shutdown.
 func (r *Relay) afterHandOver(ctx context.Context) (context.Context, context.CancelFunc) {
 	store, isByShard := r.store.(*shards.Store)
 	if !isByShard {
@@ -104,9 +104,9 @@ func newStore(db *postgres.DB, config sqlstore.Config) (store, *sqlstore.Table, 
 	return store, store.Table, nil
 }
 
-// countInDoubt reports the total of events in doubt from each backlog sample, but only with
-// exactly-once delivery. Without a journal the total is always zero, which would wrongly suggest
-// that there are no duplicates.
+// countInDoubt passes each backlog sample's count of possible duplicates on to the observers, but
+// only with exactly-once delivery. Otherwise duplicates are not counted, and a zero would wrongly
+// suggest that there are none.
 func (r *Relay) countInDoubt(notice pipeline.Notice) {
 	if n, ok := notice.(pipeline.BacklogSampled); ok && r.settings.Delivery == settings.ExactlyOnce {
 		r.observe(pipeline.InDoubtCounted{Total: n.Backlog.InDoubt})

@@ -26,7 +26,8 @@ type otherFleet struct {
 	wasOwner bool
 }
 
-// keepTable is the health check of the table's ownership.
+// keepTable acquires or renews the fleet's ownership of the table, and returns an error if the
+// relay may not publish it. The pipeline calls it periodically.
 func (r *Relay) keepTable(ctx context.Context) error {
 	err := r.ownership.Keep(ctx)
 	if err != nil && errors.Is(ctx.Err(), context.Canceled) {
@@ -53,10 +54,10 @@ func (r *Relay) keepTable(ctx context.Context) error {
 	return err
 }
 
-// confirmDestination checks and updates the record of the table's destination. It returns an error
-// only if the record forbids this relay to publish. It ignores other errors, because the next call
-// tries again, and claims report an outage of the database. The timeout keeps a slow database from
-// delaying the heartbeat of the ownership session.
+// confirmDestination checks and updates the table's row in relayfleet_destination, which names its
+// Kafka cluster and topic. It returns an error only if that row forbids this relay to publish. It
+// ignores other errors, because the next call tries again, and claims report a database outage. The
+// timeout keeps a slow query from delaying the next renewal of the ownership.
 func (r *Relay) confirmDestination(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, r.ownership.KeepEvery())
 	defer cancel()
@@ -66,21 +67,21 @@ func (r *Relay) confirmDestination(ctx context.Context) error {
 	return nil
 }
 
-// recordDestination updates the record of the destination at once, instead of at the next
-// keepTable. It ignores a refusal, because the next keepTable meets that again and gives the table
-// up.
+// recordDestination updates relayfleet_destination at once, instead of at the next ownership check
+// (keepTable). It ignores a refusal, because that check gets the same refusal and then releases the
+// table.
 func (r *Relay) recordDestination(ctx context.Context) {
 	if r.ownsTable.Load() {
 		_ = r.confirmDestination(ctx)
 	}
 }
 
-// lastRecordTimeout limits the last update of the destination record, at shutdown. It does not
-// shrink with a short lease, because no retry follows.
+// lastRecordTimeout limits the update of relayfleet_destination at shutdown. Unlike the usual
+// timeout, it does not shrink with a short lease, because this update is not retried.
 const lastRecordTimeout = 5 * time.Second
 
-// recordLastEvents updates the record of the destination when the relay stops. A short run may have
-// published its first event since the last keepTable.
+// recordLastEvents updates relayfleet_destination when the relay stops, so that it shows that the
+// fleet has published. After a short run, no periodic check may have recorded that yet.
 func (r *Relay) recordLastEvents(ctx context.Context) {
 	if !r.ownsTable.Load() {
 		return
@@ -119,7 +120,8 @@ func (r *Relay) lookForOtherFleet(ctx context.Context, isOwner bool) {
 }
 
 // checkBroker is the health check of the broker, which must pass before the first claim. It also
-// records the destination, so that a protected fleet has its record before it publishes.
+// updates relayfleet_destination, so that destination.protect takes effect before the first event
+// is published.
 func (r *Relay) checkBroker(ctx context.Context) error {
 	if err := r.producers[r.workers()].Probe(ctx); err != nil {
 		return err
@@ -141,9 +143,9 @@ func (r *Relay) learnCluster(ctx context.Context) error {
 	return err
 }
 
-// stopIfClustersDiffer fetches fresh metadata after a mismatch of cluster ids, and stops claims
-// unless the answers agree. A slow server can reveal a second cluster after the health check has
-// passed.
+// stopIfClustersDiffer asks the brokers again after they have reported different cluster ids, and
+// stops claims if they still disagree. The health check can miss a second cluster whose broker
+// answers slowly.
 func (r *Relay) stopIfClustersDiffer(ctx context.Context) {
 	if !r.BrokerAvailable() {
 		return // The circuit breaker's health check does the same.
@@ -162,8 +164,9 @@ func (r *Relay) disagreeingBrokers() *[2]report.BrokerAnswer {
 	return &[2]report.BrokerAnswer{report.BrokerAnswer(pair[0]), report.BrokerAnswer(pair[1])}
 }
 
-// approveMove lets the fleet move to another Kafka cluster once no bootstrap server contradicts it.
-// Otherwise each start could choose whichever of two clusters answers first.
+// approveMove allows the fleet to switch to another Kafka cluster, if all bootstrap servers that
+// answer belong to it. If they led to two clusters, each restart could otherwise switch to
+// whichever answers first.
 func (r *Relay) approveMove(ctx context.Context, from, to string) error {
 	if err := r.producers[r.workers()].ConfirmCluster(ctx, to); err != nil {
 		return err
@@ -174,10 +177,10 @@ func (r *Relay) approveMove(ctx context.Context, from, to string) error {
 	return nil
 }
 
-// admitCluster checks that the record of the destination allows the Kafka cluster with this id. A
-// producer calls it before the first event on each connection to a broker. It queries the database
-// only if the id differs from the one that was last allowed. After a refusal, the next keepTable
-// gives the table up.
+// admitCluster checks that relayfleet_destination allows publishing to the Kafka cluster with this
+// id. A producer calls it before the first event on each connection to a broker. It queries the
+// database only if the id differs from the one that was last allowed. After a refusal, the next
+// ownership check releases the table.
 func (r *Relay) admitCluster(ctx context.Context, id string) error {
 	r.destination.SetClusterID(id)
 	if !r.destination.Allows(id) {

@@ -98,7 +98,8 @@ func (b *bundle) linesAboutFleet(log []byte) (kept []byte) {
 			Controller string `json:"controller"`
 			Name       string `json:"name"`
 			Pod        string `json:"pod"`
-			// Fleet is a name in the poller's lines, and an object in those of a controller.
+			// Fleet has no fixed type: the poller logs the fleet's name here, and a controller logs
+			// an object.
 			Fleet any `json:"outboxrelay"`
 		}
 		if json.Unmarshal(line, &about) != nil || about.Namespace != b.relay.Namespace {

@@ -113,10 +113,12 @@ func checkFleet(ctx context.Context, cluster *fleet.Cluster, manifest *unstructu
 }
 
 func (r *checkResult) checkAsRelay(manifest *unstructured.Unstructured) (relay *v1alpha1.OutboxRelay, parsed settings.Settings, ok bool) {
-	// Relays do not read quantities, and one with a long exponent takes minutes to parse.
+	// Drop the CPU and memory quantities. Relays do not read them, and one with a huge exponent
+	// takes minutes to parse.
 	unstructured.RemoveNestedField(manifest.Object, "spec", "pod", "resources")
 	relay = &v1alpha1.OutboxRelay{}
-	// The cluster's CRD decides which fields exist. This program's types are the fallback.
+	// Look for unknown fields only if the API server has not done so, because the cluster's CRD may
+	// be newer than this plugin.
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(manifest.Object, relay, !r.serverAnswered); err != nil {
 		if !r.serverAnswered || len(r.problems) == 0 { // Otherwise the API server has named the field.
 			r.problems = append(r.problems, err.Error())

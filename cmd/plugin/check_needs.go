@@ -18,7 +18,8 @@ import (
 
 const kindSecret, kindConfigMap = "Secret", "ConfigMap"
 
-// mountedKey is a key of a Secret or ConfigMap that a pod needs. A pull secret has no key.
+// mountedKey is a key of a Secret or ConfigMap that a pod needs. For an image pull Secret, key is
+// empty.
 type mountedKey struct{ kind, name, key, use string }
 
 func (k mountedKey) String() string {
@@ -105,7 +106,7 @@ func mountedKeys(relay *v1alpha1.OutboxRelay) (needs []mountedKey) {
 	}
 	for _, volume := range slices.Concat(pod.Volumes, resources.ProvisionJob(relay, resources.Fleet{}).Spec.Template.Spec.Volumes) {
 		if volume.Projected == nil {
-			continue // The operator creates the settings.
+			continue // This volume holds the settings, which the operator creates.
 		}
 		for _, source := range volume.Projected.Sources {
 			if from := source.Secret; from != nil {

@@ -19,7 +19,8 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-// dryRun sends a manifest with a mode of field validation, and stores nothing.
+// dryRun sends a manifest to the API server, which validates it without storing it. fieldValidation
+// says whether unknown fields are refused (Strict) or dropped (Ignore).
 type dryRun func(fieldValidation string) error
 
 // askServer validates the manifest with a server-side dry run: an update if the fleet exists, and
@@ -99,7 +100,8 @@ func (r *checkResult) record(send dryRun) error {
 	err := send(metav1.FieldValidationStrict)
 	if apierrors.IsBadRequest(err) {
 		if _, fields, isStrict := strings.Cut(err.Error(), "strict decoding error: "); isStrict {
-			// Unknown fields end the request before the values are validated.
+			// The API server has stopped at the unknown fields. Ask again with those ignored, so
+			// that it also validates the values.
 			err = send(metav1.FieldValidationIgnore)
 			if isNamespaceMissing(err) {
 				return err
@@ -125,7 +127,7 @@ func objectionsOf(err error) (objections []string) {
 	}
 	if details := status.ErrStatus.Details; details != nil {
 		for _, cause := range details.Causes {
-			if cause.Field == "" || cause.Field == "<nil>" { // A rule of the whole object.
+			if cause.Field == "" || cause.Field == "<nil>" { // The error is about the whole object.
 				objections = append(objections, cause.Message)
 			} else {
 				objections = append(objections, fmt.Sprintf("%s: %s", cause.Field, cause.Message))

@@ -155,7 +155,8 @@ func timeFigure(at *time.Time) string {
 	return at.UTC().Format(time.RFC3339)
 }
 
-// printableWithLayout is printable for text whose line breaks and tabs must stay.
+// printableWithLayout replaces control characters as printable does, but keeps line breaks and
+// tabs.
 func printableWithLayout(text string) string {
 	lines := strings.Split(strings.ReplaceAll(text, "\r\n", "\n"), "\n")
 	for i, line := range lines {

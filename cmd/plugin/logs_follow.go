@@ -96,7 +96,8 @@ func (f *logFollower) watchPods(ctx context.Context) error {
 	return nil
 }
 
-// notice starts or wakes a pod's reader.
+// notice starts a goroutine that streams the pod's log. If one is running, notice tells it that the
+// pod has changed, so that it reopens an ended log at once.
 func (f *logFollower) notice(ctx context.Context, pod *corev1.Pod, options corev1.PodLogOptions) {
 	if changes, isRead := f.changes[pod.UID]; isRead {
 		select {
@@ -148,7 +149,7 @@ func (f *logFollower) followPod(ctx context.Context, pod string, options corev1.
 	}
 }
 
-// noteRetry prints an error once for as long as it repeats.
+// noteRetry prints an error that will be retried, unless the same error has just been printed.
 func (f *logFollower) noteRetry(err error) {
 	f.writing.Lock()
 	defer f.writing.Unlock()

@@ -301,7 +301,8 @@ func (r *replayRun) deleteDryRun(ctx context.Context) error {
 }
 
 func (r *replayRun) replay(ctx context.Context) error {
-	// After a canceled request, the user would not know whether the replay runs.
+	// Ctrl-C must not cancel this request, or the user would not know whether the replay has
+	// started.
 	starting, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastRequestTimeout)
 	defer cancel()
 	if err := r.cluster.Execute(starting, r.key); errors.Is(err, fleet.ErrFleetChanged) {

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-// connector makes the connection that the flags ask for.
+// connector connects to the cluster that flags such as --kubeconfig and --context select.
 type connector func() (*fleet.Cluster, error)
 
 // New returns the plugin's root command.

@@ -121,8 +121,8 @@ func writeDocument(w io.Writer, format string, value any) error {
 	return err
 }
 
-// isHidden is true for the invisible characters that JSON allows in a string, and that terminals
-// may obey.
+// isHidden reports whether r is an invisible character that JSON need not escape, but that can
+// affect a terminal, such as a right-to-left override.
 func isHidden(r rune) bool { return r > '~' && !unicode.IsGraphic(r) }
 
 func escapeHidden(document string, escape func(rune) string) string {

@@ -163,9 +163,9 @@ func clipText(text string, width int) string { return wrapText(text, width-label
 // and can be copied.
 var wordOrCommand = regexp.MustCompile("(?:`[^`]*`|\\S)+")
 
-// wrapText makes text printable and breaks it into at most height lines. An ellipsis marks a cut.
-// From two lines on, the cut is in the middle, because a message has its conclusion at the start,
-// and a limit or the fix at the end.
+// wrapText makes text printable and wraps it into at most height lines. An ellipsis marks omitted
+// text. If height is 2 or more, it omits the middle, because a message usually starts with the
+// problem and ends with the fix.
 func wrapText(text string, width, height int) (lines []string) {
 	for _, word := range wordOrCommand.FindAllString(printable(text), -1) {
 		if last := len(lines) - 1; last >= 0 && utf8.RuneCountInString(lines[last]+word) < width {

@@ -25,8 +25,8 @@ func resourceName(name string) string {
 	return "outboxrelay." + v1alpha1.GroupVersion.Group + "/" + name
 }
 
-// parseFleetName reads NAME, NAMESPACE/NAME or TYPE/NAME. A word that could be a type or a
-// namespace is a type, as it is for kubectl.
+// parseFleetName parses NAME, NAMESPACE/NAME or TYPE/NAME. An ambiguous prefix, as in obr/orders,
+// is read as the resource type, as kubectl does.
 func parseFleetName(arg string) (client.ObjectKey, error) {
 	prefix, name, hasPrefix := strings.Cut(arg, "/")
 	switch {
@@ -85,8 +85,8 @@ func (s *selection) addFlags(c *cobra.Command, allNamespacesUsage string) {
 	c.Flags().BoolVarP(&s.allNamespaces, "all-namespaces", "A", false, allNamespacesUsage)
 }
 
-// selectorFlag is a --selector that can be repeated. kubectl keeps only the last one, which would
-// change fleets that an earlier one excludes.
+// selectorFlag is a --selector that can be repeated, in which case fleets must match all of them.
+// Keeping only the last, as kubectl does, could change fleets that the user meant to exclude.
 type selectorFlag struct {
 	joined *string
 	given  []string
@@ -105,7 +105,8 @@ func (f *selectorFlag) String() string { return *f.joined }
 // Type returns the type name that the help shows.
 func (*selectorFlag) Type() string { return "string" }
 
-// The help of -A. Commands that only show fleets look in all namespaces without it too.
+// These are the help texts of --all-namespaces, for commands that show fleets and for those that
+// change them.
 const (
 	showAllNamespaces   = "show all namespaces, even with --namespace; without --namespace, this is the default"
 	changeAllNamespaces = "with --selector, select in all namespaces instead of the current one"
@@ -153,8 +154,9 @@ func (s *selection) narrow(connect connector) connector {
 	}
 }
 
-// toFleets connects, and locates the fleets to change: the named one, or else at least one that
-// the selector matches. Like kubectl, it leaves the current namespace only for --all-namespaces.
+// toFleets connects to the cluster, and returns the fleets to change: the named one, or all that
+// match the selector. It fails if none matches. Like kubectl, it searches only the current
+// namespace unless --all-namespaces is set.
 func (s *selection) toFleets(c *cobra.Command, connect connector, args []string) (*fleet.Cluster, []client.ObjectKey, error) {
 	if len(args) > 0 {
 		cluster, key, err := connect.toFleet(args[0])
@@ -188,7 +190,7 @@ func (s *selection) toFleets(c *cobra.Command, connect connector, args []string)
 	return cluster, keys, nil
 }
 
-// noFleetsIn completes a sentence that begins with "there are".
+// noFleetsIn describes an empty result, as in "no fleets in namespace shop that match team=a".
 func noFleetsIn(scope fleet.Scope, selector string) string {
 	text := "no fleets in this cluster"
 	if scope.Namespaces[0] != "" {

@@ -15,9 +15,9 @@ import (
 // maxRecords bounds the memory if names keep resolving to new addresses.
 const maxRecords = 1000
 
-// History is what the process has learned about the addresses behind one list of hosts. It only
-// decides their order: a silent address is still tried when the others fail. It is safe for
-// concurrent use.
+// History records which addresses of a list of hosts have worked or timed out. It only decides the
+// order in which they are dialed: an address that has timed out is still tried when the others
+// fail. It is safe for concurrent use.
 type History struct {
 	log *slog.Logger
 	*records
@@ -66,7 +66,7 @@ func (h History) Sort(addresses []string) {
 	})
 }
 
-// Works reports whether the address has worked, and has not been silent since.
+// Works reports whether the address has worked, and has not timed out since.
 func (h History) Works(address string) bool {
 	r := h.get(address)
 	return !r.workedAt.IsZero() && !r.isSilent
@@ -82,7 +82,8 @@ func (h History) Worked(address string) {
 	}
 }
 
-// TimedOut puts the address behind the others, and logs that once. host is the name behind it.
+// TimedOut records a timeout, so that the address is tried last. It logs only the first timeout in
+// a row. host is the name that resolved to the address.
 func (h History) TimedOut(address, host string) {
 	if !h.update(address, func(r *record) { r.isSilent = true }).isSilent {
 		h.log.Warn("address does not answer, others are tried first", "address", address, "host", host)

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Deadline is when the sending of a batch must have ended. It can move: a renewed
-// claim extends it, a lost one ends it. Its methods may be called at any time.
+// Deadline is the time by which a batch must have been sent. It is extended when the batch's lease
+// is renewed, and expires at once when the claim is lost. It is safe for concurrent use.
 type Deadline struct {
 	mu      sync.Mutex
 	at      time.Time
@@ -22,7 +22,7 @@ type Deadline struct {
 // NewDeadline is a deadline at t.
 func NewDeadline(t time.Time) *Deadline { return &Deadline{at: t} }
 
-// Extend moves the deadline to t. One that has passed stays passed.
+// Extend moves the deadline to t, unless it has already passed.
 func (d *Deadline) Extend(t time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -55,9 +55,7 @@ func (d *Deadline) Time() time.Time {
 	return d.at
 }
 
-// Passed says whether the deadline is over by the monotonic or by the wall
-// clock: the first stands still while the machine is suspended, the second may
-// be set back.
+// Passed reports whether the deadline has been reached, or Expire has been called.
 func (d *Deadline) Passed() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -66,14 +64,14 @@ func (d *Deadline) Passed() bool {
 
 func (d *Deadline) passed() bool {
 	now := time.Now()
-	// The monotonic clock can stop while the machine is suspended, and the wall clock can be set
-	// back, so either one may end the deadline. Round(0) drops the monotonic reading.
+	// Check both clocks, because the monotonic clock can stop while the machine is suspended, and
+	// the wall clock can be set back. Round(0) makes the second comparison use the wall clock.
 	hasPassedOnEitherClock := !now.Before(d.at) || !now.Round(0).Before(d.at.Round(0))
 	return d.expired || hasPassedOnEitherClock
 }
 
-// Context ends when the deadline passes, with the cause
-// context.DeadlineExceeded, or with ctx. Its cancel function must be called.
+// Context returns a child of ctx that is canceled when the deadline passes, with the cause
+// context.DeadlineExceeded. The caller must call the cancel function.
 func (d *Deadline) Context(ctx context.Context) (context.Context, context.CancelFunc) {
 	bounded, cancel := context.WithCancelCause(ctx)
 	d.mu.Lock()
@@ -106,7 +104,8 @@ const (
 	// IdleClaimEvery is how often a relay claims although it expects no rows. Such a claim checks the
 	// table and its ownership, and shows that the relay is able to work.
 	IdleClaimEvery = 12 * Tick
-	// WakeLockEvery is how often a relay tries to take the lock that makes the table's trigger notify.
+	// WakeLockEvery is how often a relay tries to take the wake-up lock. The table's trigger
+	// notifies relays of new rows only while that advisory lock is held.
 	WakeLockEvery = 8 * Tick
 )
 

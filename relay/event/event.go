@@ -13,9 +13,9 @@ type Event struct {
 	ID string
 	// Row is the primary key of the row as text.
 	Row string
-	// Topic is the row's own topic; empty means the fleet's.
+	// Topic is the topic that the row names. If it is empty, the fleet's default topic applies.
 	Topic string
-	// Key decides the partition; nil means none: any partition, no order.
+	// Key decides the Kafka partition. An event with a nil key goes to any partition, in any order.
 	Key []byte
 	// RowKey is the key as the row stores it. It is set only if an encoder has replaced Key, so read
 	// it through OrderKey.
@@ -24,31 +24,34 @@ type Event struct {
 	Payload []byte
 	// Headers are the row's own, in the order in which they are sent.
 	Headers []Header
-	// EncoderValues are the row's values in the mapping's EncoderColumns, with "" for NULL.
+	// EncoderValues are the row's values in the extra columns that encoders read, such as the trace
+	// context (see TableMapping.EncoderColumns). NULL becomes "".
 	EncoderValues []string
 	// Columns has the SQL types of the key and the payload. All events of a table share it.
 	Columns *ColumnTypes
 	// ContentType is the payload's media type, or empty if unknown.
 	ContentType string
-	// Generation counts the claims of this row, this one included; 0 where the
-	// table does not count.
+	// Generation counts the claims of this row, including this one. It is 0 if the table does not
+	// count them.
 	Generation int64
-	// CreatedAt is when the row was inserted; zero where the table does not say.
+	// CreatedAt is when the row was inserted, or zero if the table has no such column.
 	CreatedAt time.Time
-	// Attempts includes this claim. Without an attempts column it is Generation, which serves for
-	// backoff but never makes an event FAILED.
+	// Attempts counts the attempts to publish the event, including this one. If the table has no
+	// attempts column, it equals Generation, and then only sets the backoff and never makes the
+	// event FAILED.
 	Attempts int
 	// Invalid says why this row cannot be published as it is; empty for all others.
 	Invalid string
-	// Refusal is set if the event could not be encoded. It is the outcome of the event, which is not
-	// sent.
+	// Refusal is set if the event could not be encoded. The event is then not sent, and Refusal
+	// becomes its outcome.
 	Refusal *Outcome
 	// TooSlow marks an Invalid event whose read has timed out. Another read may work.
 	TooSlow bool
-	// Reclaimed is set if an earlier claim in rows has held the event until its lease ended.
+	// Reclaimed is set if the row was claimed before, and that lease has expired. It applies only
+	// to tables that store claims in their rows.
 	Reclaimed bool
-	// Age is how long the row had existed when it was claimed, on the database's
-	// clock; 0 where the table does not say.
+	// Age is how long the row had existed when it was claimed, on the database's clock. It is 0 if
+	// the table has no creation time.
 	Age time.Duration
 }
 
@@ -83,13 +86,14 @@ type Header struct {
 type ClaimRequest struct {
 	// Rows is the maximum number of rows.
 	Rows int
-	// Bytes limits the payloads. A single larger row is claimed alone.
+	// Bytes is the maximum total size of the payloads. A row that exceeds it is claimed alone.
 	Bytes int64
-	// SuspectedPoison claims only rows whose lease expired after two or more attempts; other claims
-	// skip them. The batch shrinks to one row as the attempts of the oldest row rise.
+	// SuspectedPoison claims only events that may be crashing relays: those whose lease expired
+	// after two or more attempts. Other claims skip them. To find the culprit, the batch shrinks to
+	// one row as the attempts of the oldest row rise.
 	SuspectedPoison bool
-	// MaxAttempts is the attempt at which a suspected poison event is isolated, or FAILED if it
-	// already was.
+	// MaxAttempts is the attempt at which an event that may be crashing relays is claimed alone. If
+	// it has already been tried alone, it is marked FAILED instead.
 	MaxAttempts int
 }
 
@@ -97,14 +101,15 @@ type ClaimRequest struct {
 type Capabilities struct {
 	HasAttempts     bool
 	HasFailedStatus bool
-	// HasCreatedAt makes the age of an event known.
+	// HasCreatedAt means that the table records when each row was inserted.
 	HasCreatedAt bool
-	// HasClaimToken means that the table has a column for a random fencing token. The token can also
-	// mark a claim as isolated.
+	// HasClaimToken means that the table has a column for a random fencing token. The token also
+	// records whether an event was claimed alone (see Batch.Isolated).
 	HasClaimToken bool
 }
 
-// Batch is the result of one claim. Claimer, worker and settler own it in turn.
+// Batch holds the events of one claim. It passes from the claimer to a worker, which publishes it,
+// and on to the settler, which records the outcomes. Only one of them uses it at a time.
 type Batch struct {
 	// Token is the claim's random fencing token.
 	Token [16]byte
@@ -122,8 +127,8 @@ type Batch struct {
 	// Unclaimable are the rows that make claims fail, and that this claim has either marked FAILED or
 	// begun to skip.
 	Unclaimable []UnclaimableRow
-	// Started is on the local clock. Started plus Lease is never later than the lease's end in the
-	// database.
+	// Started is when the claim began, on the local clock. Started plus Lease is never later than
+	// the lease's end in the database.
 	Started time.Time
 	// AgedAt is the moment, on the local clock, at which the Age of the events was measured. Its error
 	// is less than the time that the claim took.
@@ -134,10 +139,11 @@ type Batch struct {
 	Reclaimed int
 	// Events are in the order in which they are to be published.
 	Events []Event
-	// LastDrawn is the last number that the table's sequence had given out after the claim. It is nil
-	// if the store cannot peek at the sequence.
+	// LastDrawn is the last value that the table's PostgreSQL sequence had issued, read after the
+	// claim. It is nil if the store cannot read the sequence.
 	LastDrawn *int64
-	// SawLastDrawn is set if the claim has listed the row with that number.
+	// SawLastDrawn is set if the claim has seen the row with the value LastDrawn. If not, that
+	// row's transaction may still be open.
 	SawLastDrawn bool
 	// Journal records what is sent of this batch. It is nil unless delivery is exactly once.
 	Journal Journal
@@ -145,10 +151,11 @@ type Batch struct {
 	Claim any
 }
 
-// IsRepeat says whether the batch repeats an entry of the journal.
+// IsRepeat reports whether the batch resends events that an earlier, unfinished send has recorded
+// in the journal.
 func (b Batch) IsRepeat() bool { return b.Journal != nil && b.Journal.Repeat() != nil }
 
-// UnclaimableRow is a row that makes every claim of it fail.
+// UnclaimableRow is a row that causes an error in every statement that tries to claim it.
 type UnclaimableRow struct {
 	// Row is the row's id, with unreadable bytes escaped. Reason quotes no data.
 	Row, Reason string
@@ -178,14 +185,14 @@ type Outcome struct {
 	// Reason says in one short, stable, secret-free sentence why an event was
 	// refused or rejected; it is kept in the row.
 	Reason string
-	// RetryAfter is set for a RetriableError that an outage of the event's topic or schema has caused.
-	// It costs no attempt.
+	// RetryAfter is the wait before the retry, if a RetriableError was caused by an outage of the
+	// event's topic or schema. Such a failure does not count as an attempt.
 	RetryAfter time.Duration
 	// IsEarlier marks a Published event that reached the broker in an earlier attempt. It was not
 	// sent again, and only had to be recorded as sent in the database.
 	IsEarlier bool
-	// MayBePublished marks a RetriableError of an event that was postponed while its outcome was
-	// unknown. Its retry may be a duplicate.
+	// MayBePublished marks a RetriableError of an event that was sent without an acknowledgement.
+	// The broker may have it already, so the retry may be a duplicate.
 	MayBePublished bool
 }
 
@@ -194,11 +201,11 @@ type Outcome struct {
 // eligible, like the rows that wait in any other outage.
 const Postponed = "postponed: "
 
-// Action says what a settle records of one event.
+// Action is the change to make to an event's row after an attempt to publish it.
 type Action int
 
 const (
-	// Leave records nothing: the claim runs out by itself.
+	// Leave does not change the row, and lets its claim expire.
 	Leave Action = iota
 	// Sent records the row as published.
 	Sent
@@ -211,36 +218,39 @@ const (
 // Settlement is the change to record for one event.
 type Settlement struct {
 	Action Action
-	// Delay is how long a Retry waits, counted from the settle by the database.
+	// Delay is how long a Retry waits, from the moment at which the database records it.
 	Delay time.Duration
 	// Reason is kept in the row with Retry and Fail.
 	Reason string
-	// Uncounted keeps a ShardStore from counting a Retry as an attempt. A RowStore has counted it with
-	// the claim, and refunds it by Release.
+	// Uncounted marks a Retry that must not use up an attempt. Only a ShardStore needs it: a
+	// RowStore counts the attempt when it claims the row, and takes it back with Release.
 	Uncounted bool
 }
 
-// ReleaseMode decides how rows are released. Every release refunds the attempt.
+// ReleaseMode says how a relay gives claimed rows back without an outcome. In every mode, the claim
+// no longer counts as an attempt.
 type ReleaseMode int
 
 const (
-	// DueNow makes the rows due at once. It serves a shutdown.
+	// DueNow makes the rows due at once. It is used at shutdown.
 	DueNow ReleaseMode = iota
-	// KeepDueTime keeps the age and the order of the rows. It serves an outage, and a shutdown with
-	// ordering by key.
+	// KeepDueTime leaves the rows' due time unchanged, so that they keep their age and order. It is
+	// used in an outage, and at shutdown with ordering by key.
 	KeepDueTime
-	// RefundOnly leaves the rows claimed until the lease ends, because the broker may have the events.
+	// RefundOnly only takes the attempt back. The rows stay claimed until the lease ends, because
+	// the broker may have the events.
 	RefundOnly
 )
 
-// RowCounts counts the rows of a settle, release or renewal. The last three fields count unchanged
-// rows.
+// RowCounts says what happened to a batch's rows when outcomes were recorded, or the claim was
+// released or renewed. The last three fields count rows that were left unchanged.
 type RowCounts struct {
 	Sent, Retried, Failed, Released, Renewed int
-	// AlreadyRecorded counts the rows that an earlier try of the statement has changed, whose response
-	// was lost.
+	// AlreadyRecorded counts the rows that were already updated, because the statement had
+	// succeeded before and only its response was lost.
 	AlreadyRecorded int
-	// MovedByConsumer counts the rows that a consumer has moved on from INPROGRESS or SENT.
+	// MovedByConsumer counts the rows whose status a consumer of the events has already changed
+	// from INPROGRESS or SENT to a status of its own.
 	MovedByConsumer int
 	// Stale counts the rows whose lease has expired, or that another relay has claimed.
 	Stale int

@@ -5,21 +5,23 @@ import (
 	"time"
 )
 
-// Journal keeps what a publisher sends of one batch, so that any relay can repeat it. Package
-// journal has the protocol.
+// Journal records in the database the producer id and sequence numbers with which a batch is sent.
+// After a crash, any relay can resend the batch with the same numbers, and Kafka drops the
+// duplicates. Package journal describes the protocol.
 type Journal interface {
 	// Term identifies a period in which only this relay uses its producer ids. It changes as soon as
 	// another relay may repeat one of this relay's entries: when the session ends, or when an entry is
 	// left open. The publisher must then get a new producer id.
 	Term() uint64
-	// Repeat returns the entry that an earlier send has left, or nil. Events outside its parts get new
-	// sequence numbers.
+	// Repeat returns the entry of an earlier, unfinished send that must be repeated, or nil. Events
+	// that the entry does not list get new sequence numbers.
 	Repeat() *Entry
-	// Write replaces the batch's entry, durably. It precedes each request with new sequence numbers,
-	// and an error forbids that request.
+	// Write durably replaces the batch's journal entry. Call it before each produce request that
+	// uses new sequence numbers, and do not send the request if it fails.
 	Write(ctx context.Context, p Progress) error
-	// End reports the final progress of the send. Its parts are those whose outcome is still unknown.
-	// End writes nothing: the store does that when it settles the batch.
+	// End reports the final state of the send, in which p.Parts lists the record batches whose
+	// outcome is still unknown. End writes nothing: the store does that when it records the
+	// outcomes.
 	End(p Progress)
 }
 
@@ -29,7 +31,8 @@ type Producer struct {
 	Epoch int16
 }
 
-// Entry says which events have which sequence numbers.
+// Entry is the journal's record of one batch. It says which Kafka sequence numbers its events were
+// given.
 type Entry struct {
 	ClusterID string
 	// Producer has the highest epoch that was used. ProducerSince is when the broker issued its id, on
@@ -52,16 +55,16 @@ type Part struct {
 	Events []int
 }
 
-// Progress is the state of a send. Each replaces the previous one.
+// Progress is the complete state of a batch's send so far. Each value replaces the previous one.
 type Progress struct {
 	Entry
 	// Published are the indexes of all acknowledged events.
 	Published []int
-	// Doubts has all events that the send has put in doubt so far, not only those since the last
+	// Doubts lists all possible duplicates of this send so far, not only those since the last
 	// Progress.
 	Doubts []Doubt
-	// IsUnanswered is set if the remaining parts got no acknowledgement and no outage of the cluster
-	// explains that. Their records or their topic may then be the cause.
+	// IsUnanswered is set if the record batches in Parts got no acknowledgement, and no Kafka
+	// outage explains that. Their records or their topic may then be the cause.
 	IsUnanswered bool
 }
 

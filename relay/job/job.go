@@ -15,8 +15,8 @@ import (
 type Job func(ctx context.Context)
 
 // Start runs each job in its own goroutine, until ctx ends or stop is called. stop returns when all
-// the jobs have returned. Jobs that must outlast a shutdown's last settle are started with
-// context.WithoutCancel.
+// the jobs have returned. Pass context.WithoutCancel for jobs that must keep running while the
+// relay shuts down.
 func Start(ctx context.Context, jobs ...Job) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup

@@ -2,8 +2,8 @@ package job
 
 import "time"
 
-// Pace limits repeated work to a share of the time, so that it gets rarer as it gets slower. With a
-// Factor of 100, the work takes about a hundredth of the time.
+// Pace computes the wait between two runs of a task from how long the last run took, so that a slow
+// task runs less often. With a Factor of 100, the task runs about 1 % of the time.
 type Pace struct {
 	Factor int
 	// Max keeps one very slow run from suspending the work for hours. Zero means no limit.

@@ -1,5 +1,5 @@
-// Package limit has the limits of the formats that relays parse, so that one row cannot take the
-// time or memory of the others. docs/reference/schemas.md states them.
+// Package limit bounds the size and nesting of the data that relays parse, so that one extreme row
+// cannot exhaust a relay's time or memory. docs/reference/schemas.md lists the limits.
 package limit
 
 import (
@@ -11,10 +11,10 @@ const (
 	// Depth is how deeply a payload or headers may be nested. It bounds the recursion of their
 	// parsers.
 	Depth = 200
-	// Values bounds the values of a JSON text, and so the memory of its index.
+	// Values is the maximum number of values in a JSON text. It bounds the parser's memory.
 	Values = 2_000_000
-	// Digits bounds the length of a number before its exponent, and the exponent itself. Arithmetic on
-	// more digits is quadratic.
+	// Digits is the maximum number of digits in a number, and also its largest exponent. The time
+	// for arithmetic grows quadratically with the number of digits.
 	Digits = 1000
 )
 

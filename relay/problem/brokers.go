@@ -3,8 +3,8 @@ package problem
 // This file has the details and messages for the steps of a connection to a broker. The relay's log
 // has the same advice, with the address and the error; see relay/publish/wire/steps.go.
 
-// The values of Problem.Details that name what a relay has seen at one of these steps. A timeout, a
-// refused connection or a hang-up has none if the address has worked before.
+// These values of Problem.Details say at which step a connection to a broker has failed, and how.
+// If the address has worked before, a timeout, a refused connection or a hang-up gets no detail.
 const (
 	DetailBrokerDNS        = "brokerDNS"
 	DetailBrokerTCP        = "brokerTCP"

@@ -76,7 +76,8 @@ const (
 	DetailTLSAlert = "tlsAlert"
 	// DetailHangUpAfterTLS: a broker has hung up right after the handshake, without an alert.
 	DetailHangUpAfterTLS = "hangUpAfterTLS"
-	// These two mark an AuthenticationFailed, because PostgreSQL completes the handshake first.
+	// These two come with AuthenticationFailed instead of TLSFailed, because PostgreSQL completes
+	// the TLS handshake and only then refuses the login.
 	DetailClientCertificateUnsent = "clientCertificateUnsent"
 	DetailClientCertificateUser   = "clientCertificateUser"
 )

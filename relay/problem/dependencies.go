@@ -422,7 +422,8 @@ var (
 	})
 )
 
-// registryMisconfigured is the row of the codes that share the reason RegistryMisconfigured.
+// registryMisconfigured describes a problem with the schema registry's URL, TLS or login. All such
+// problems appear in the status with the reason RegistryMisconfigured.
 func registryMisconfigured(message string, variants ...Variant) Row {
 	return Row{
 		Dependency: Registry, Recovery: Misconfigured, Reason: "RegistryMisconfigured",
@@ -432,7 +433,8 @@ func registryMisconfigured(message string, variants ...Variant) Row {
 	}
 }
 
-// subjectUnusable is the row of the codes that share the reason SubjectUnusable.
+// subjectUnusable describes a problem with a required subject of the schema registry. All such
+// problems appear in the status with the reason SubjectUnusable.
 func subjectUnusable(message string) Row {
 	return Row{
 		Dependency: Registry, Recovery: Misconfigured, Reason: "SubjectUnusable",

@@ -25,7 +25,8 @@ const (
 const (
 	// DetailNoSubjectAltName marks a TLSFailed whose certificate names no host at all.
 	DetailNoSubjectAltName = "noSubjectAltName"
-	// DetailParameterPrefix and a name or position make up the detail of a refused URI parameter.
+	// DetailParameterPrefix begins a detail about a refused URI parameter. The parameter's name or
+	// position follows it.
 	DetailParameterPrefix = "parameter_"
 	// DetailCrashes: the problem is with the table relayfleet_crashes.
 	DetailCrashes = "crashes"
@@ -69,7 +70,8 @@ const (
 const RefusedTimestamp = "the timestamps of records come from the relay's clock, and are too far from the broker's: " +
 	"correct the clock that is wrong, or raise the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms"
 
-// HeaderDetail names the file of an HTTP header by the header's position in its list.
+// HeaderDetail returns the detail that identifies a custom HTTP header's value file, such as
+// "header_0" for the first header.
 func HeaderDetail(index int) string { return fmt.Sprint("header_", index) }
 
 // MaxSessions bounds the database sessions that one list of details names.
@@ -84,7 +86,8 @@ var (
 	sessionDetail = regexp.MustCompile(`^(pid|prepared)_(\d{1,10})(?:_role_(` + plainRole + `))?$`)
 )
 
-// SessionDetail names a database session in details. A role whose name is not plain is left out.
+// SessionDetail returns the detail that identifies a database session, such as
+// "pid_4711_role_admin". It omits a role name that is too long or has special characters.
 func SessionDetail(pid int32, role string) string { return withRole(fmt.Sprint("pid_", pid), role) }
 
 // PreparedDetail is SessionDetail for a prepared transaction, which has a transaction id and no
@@ -98,7 +101,8 @@ func withRole(detail, role string) string {
 	return detail + "_role_" + role
 }
 
-// Sessions describes the sessions among untrusted details, for example as "pid 4711 (role admin)".
+// Sessions turns the details that identify database sessions into text, such as "pid 4711 (role
+// admin)". It skips all others, so it is safe for untrusted input.
 func Sessions(details []string) (sessions []string) {
 	for _, detail := range details {
 		parts := sessionDetail.FindStringSubmatch(detail)

@@ -21,8 +21,8 @@ import (
 // text holds no secret.
 type Problem struct {
 	Code Code
-	// Details name the affected credential files, columns or sessions. Columns have their names in the
-	// Relayfleet preset.
+	// Details name the affected credential files, columns or sessions. A column appears under its
+	// standard name, that of the Relayfleet preset, whatever the user's table calls it.
 	Details []string
 	// Err is the cause. It is set in every Problem that is returned as an error.
 	Err error
@@ -31,8 +31,8 @@ type Problem struct {
 	Overload bool
 	// Splittable is set if the statement may succeed with fewer rows.
 	Splittable bool
-	// Outage is set if the broker itself says that it cannot replicate, whatever its health check
-	// finds.
+	// Outage is set if the broker blames a partition's replicas or leader. The failure then counts
+	// as an outage, and not as the fault of an event, even if the broker passes its health check.
 	Outage bool
 
 	showsCode bool

@@ -1,7 +1,7 @@
 package problem
 
-// The symptoms by which a relay's audit finds that its fleet does not publish, the most telling
-// first. The operator adds the cause to their Message.
+// These are the signs from which a relay concludes that its fleet is not publishing, the most
+// informative first. The operator adds the likely cause to their Message.
 var (
 	RowsHidden = define("RowsHidden", Row{
 		Dependency: Publishing,
@@ -36,7 +36,7 @@ var (
 )
 
 // TopicUnavailable is the cause of RowsNotServed while partitions or topics refuse records. It has
-// no row, because its message names them, and a report lists them among its refusing topics.
+// no Row with a fixed message, because its message is built from Report.RefusingTopics.
 var TopicUnavailable Code = "TopicUnavailable"
 
 // The problems of notifications. Relays fall back to polling, so only latency suffers.

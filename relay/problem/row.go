@@ -29,17 +29,17 @@ type Row struct {
 	Severity Severity
 	// Recovery says whether the problem ends by itself. Warnings have none.
 	Recovery Recovery
-	// IsAwaited marks a problem that needs a user or another program, which often acts within seconds:
-	// a database that starts beside the relay is still to be created, or another fleet is stopping.
-	// Commands wait for its end as they do in an outage.
+	// IsAwaited makes commands wait for the problem to end, as they do in an outage, because
+	// another program often fixes it within seconds. Examples are a database that is still being
+	// created, and another fleet that is stopping.
 	IsAwaited bool
 
 	// Reason is the reason of the operator's condition. It is the code unless the row sets another.
 	Reason string
-	// Message is the message of that condition, or the part of it that names a warning or a symptom.
-	// The operator replaces placeholders such as {table} with names from the spec.
-	// controllers/remedies/messages.go lists the placeholders. Message is empty if the advice always
-	// depends on the spec; controllers/remedies/advice.go words those.
+	// Message is the message of that condition, or for some problems one clause of it. The operator
+	// replaces placeholders such as {table} with names from the spec (see
+	// controllers/remedies/messages.go). If Message is empty, controllers/remedies/advice.go builds
+	// the text from the spec.
 	Message string
 	// Variants replace Message for a problem with a certain detail. The first that matches applies.
 	Variants []Variant
@@ -48,16 +48,17 @@ type Row struct {
 	// plugin prints Action too, without its links. A warning needs no Action, because the schema check
 	// prints the fix.
 	Meaning, Action string
-	// InRows says what differs with claims in rows, because Meaning and Action describe the default
-	// table. Only docs/guides/claims-in-rows.md shows it. A finding that the default table never has
-	// sets InRows and leaves Meaning empty.
+	// InRows describes the problem for tables that store claims in their rows, where that differs
+	// from Meaning and Action. Only docs/guides/claims-in-rows.md shows it. A problem that only
+	// such tables have leaves Meaning empty.
 	InRows string
 }
 
 // Variant is the message for a problem whose details include Detail.
 type Variant struct{ Detail, Message string }
 
-// Dependency is the part of a report that carries a problem. Each has its own condition.
+// Dependency is the area that a problem concerns, such as the database or the broker. It decides
+// which field of a relay's report and which status condition show the problem.
 type Dependency string
 
 const (
@@ -68,7 +69,7 @@ const (
 	Ownership Dependency = "table"
 	Broker    Dependency = "broker"
 	Registry  Dependency = "registry"
-	// Replay is what a replay needs beyond Database and Schema.
+	// Replay covers the problems that only a replay can have, such as a missing audit table.
 	Replay Dependency = "replay"
 	// Publishing is the fleet's progress, and Notifications the channel that wakes relays. Their
 	// problems do not stop claims.
@@ -82,8 +83,8 @@ const (
 type Severity string
 
 const (
-	// Blocking means that events would be lost, missed or never settled. Relays claim nothing until it
-	// is fixed.
+	// Blocking means that events would be lost or missed, or their outcomes never recorded. Relays
+	// claim nothing until it is fixed.
 	Blocking Severity = "blocking"
 	// Warning means that relays keep working.
 	Warning Severity = "warning"
@@ -113,13 +114,13 @@ var Unknown = Row{
 	Action:  "Read the pod's log, and upgrade the operator.",
 }
 
-// table has the rows in the order of their declarations. Go initializes the files of a package in
-// the order of their names, but delays a row until the variables that it uses are set. So declare
-// such a variable above the row.
+// table holds all problems in the order of their declarations, file by file in alphabetical order.
+// If a row uses a package variable, declare that variable above it. Otherwise Go initializes the
+// row later, which changes the order.
 var table []Row
 
-// define adds the rows of a code to the table. A code is declared with its rows, so that no list
-// can lack it.
+// define registers the rows that describe a code, and returns the code. All lists of codes are
+// derived from these rows, so a new code cannot be forgotten in one.
 func define(code Code, rows ...Row) Code {
 	for _, row := range rows {
 		row.Code, row.Reason = code, cmp.Or(row.Reason, string(code))
@@ -128,7 +129,7 @@ func define(code Code, rows ...Row) Code {
 	return code
 }
 
-// Rows returns the whole table.
+// Rows returns the descriptions of all problems.
 func Rows() []Row { return slices.Clone(table) }
 
 // isAdvice is true for the findings with which relays keep working.
@@ -139,20 +140,20 @@ func (d Dependency) Rows() []Row {
 	return slices.DeleteFunc(Rows(), func(r Row) bool { return r.Dependency != d || r.isAdvice() })
 }
 
-// Has reports whether the code is that of one of the dependency's Rows.
+// Has reports whether the code is a problem of this dependency. Warnings and infos do not count.
 func (d Dependency) Has(code Code) bool {
 	_, isKnown := code.RowIn(d)
 	return isKnown
 }
 
-// Row returns the one of the dependency's Rows that has the code, or else Unknown.
+// Row returns the description of the code as a problem of this dependency, or Unknown.
 func (d Dependency) Row(code Code) Row {
 	row, _ := code.RowIn(d)
 	return row
 }
 
-// RowIn returns the code's row in the first of the dependencies that has one among its Rows, or
-// else Unknown.
+// RowIn looks the code up in each dependency in turn, and returns the first description that it
+// finds, or Unknown. It skips warnings and infos.
 func (c Code) RowIn(dependencies ...Dependency) (_ Row, isKnown bool) {
 	for _, d := range dependencies {
 		for _, r := range table {
@@ -164,7 +165,7 @@ func (c Code) RowIn(dependencies ...Dependency) (_ Row, isKnown bool) {
 	return Unknown, false
 }
 
-// Warning returns the row that the code has as a warning.
+// Warning returns the code's description as a warning of the schema check, if it has one.
 func (c Code) Warning() (_ Row, isWarning bool) {
 	for _, r := range table {
 		if r.Code == c && r.Severity == Warning {

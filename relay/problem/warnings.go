@@ -1,8 +1,8 @@
 package problem
 
-// The warnings of the schema check, the most severe first. Relays keep working with them. A
-// warning's Message is a clause in the message of SchemaValid, in which "it" is the table. A second
-// row describes the case in which the same code stops a relay or a replay.
+// These are the warnings of the schema check, the most severe first. They do not stop relays. Each
+// Message becomes a clause in the message of the condition SchemaValid, where "it" means the table.
+// If a code has a second Row, that describes a worse case, which stops a relay or a replay.
 var (
 	WakeUpDenied = define("WakeUpDenied", Row{
 		Dependency: Schema, Severity: Warning,

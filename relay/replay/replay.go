@@ -29,7 +29,8 @@ const (
 	firstWait = time.Second
 	maxWait   = 15 * time.Second
 
-	// pollInterval is the wait between two looks at rows that relays work on.
+	// pollInterval is the wait between two queries while a replay waits for relays to release or
+	// publish rows.
 	pollInterval = 250 * time.Millisecond
 	// maxFollow limits the total wait for the outcomes of requeued events.
 	maxFollow = 30 * time.Second
@@ -58,7 +59,8 @@ type Config struct {
 	// HeldFor is how long a run waits for selected rows that it cannot change, such as those that a
 	// relay has claimed.
 	HeldFor time.Duration
-	// QuietFor is how long a run waits for the next outcome of its requeued events.
+	// QuietFor is how long a run keeps watching its requeued events when no more of them are
+	// published or fail.
 	QuietFor time.Duration
 	// OnRetry, if set, receives each error that UntilDone retries.
 	OnRetry func(error)
@@ -244,7 +246,7 @@ func (r *Run) recordBatch(replayed int64) {
 	defer r.mu.Unlock()
 	p := &r.mu.progress
 	p.Replayed = new(*p.Replayed + replayed)
-	p.Selected = new(max(*p.Selected, *p.Replayed)) // Rows without a time can join the selection.
+	p.Selected = new(max(*p.Selected, *p.Replayed)) // Rows without a timestamp can match after the count.
 }
 
 func (r *Run) recordOutcome(outcome sqlstore.Outcome) {

@@ -4,8 +4,8 @@ import (
 	"net/http"
 )
 
-// Handler serves a relay's report and its probes. Liveness is the pipeline's own
-// progress: an outage elsewhere is no reason to restart a relay.
+// Handler serves a relay's status report and its liveness and readiness probes. Liveness fails only
+// if the relay itself is stuck, because a restart does not help in a database or broker outage.
 func Handler(current func() Report, ready, live func() bool) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+Path, func(w http.ResponseWriter, _ *http.Request) {

@@ -6,19 +6,22 @@ import (
 	"time"
 )
 
-// Ownership is what a relay knows of the fleets that want its table, and of where its events go.
+// Ownership is the part of a report that describes other fleets competing for the table, and the
+// Kafka cluster and topic to which the table may be published.
 type Ownership struct {
-	// OtherFleet is nil unless another fleet waits for the relay's table, or owns the table for which
-	// the relay waits. It is namespace/name, or empty for a fleet without a name.
+	// OtherFleet names another fleet that owns the table or waits for it, as namespace/name. It is
+	// nil if there is none, and empty if that fleet has no name.
 	OtherFleet *string `json:"otherFleet,omitempty"`
 	// Refusal is set with the code DestinationProtected.
 	Refusal
-	// CannotRecord says that the fleet is protected and cannot record its destination.
+	// CannotRecord is set if destination.protect is on, but the relay cannot write to the table
+	// relayfleet_destination.
 	CannotRecord bool `json:"cannotRecord,omitempty"`
 	// Cluster is the Kafka cluster to which the relay may publish. Older relays omit it, and
 	// Disagreeing too.
 	Cluster Cluster `json:"cluster,omitzero"`
-	// Disagreeing has two answers while the brokers' addresses lead to two Kafka clusters.
+	// Disagreeing is set while the brokers' addresses lead to two different Kafka clusters. It
+	// names one broker of each.
 	Disagreeing *[2]BrokerAnswer `json:"disagreeing,omitempty"`
 }
 
@@ -36,7 +39,8 @@ type BrokerAnswer struct {
 	ClusterID string `json:"clusterID"`
 }
 
-// Destination is the destination that a fleet has recorded for its table.
+// Destination is the Kafka cluster and topic to which a fleet publishes a table, as stored in
+// relayfleet_destination.
 type Destination struct {
 	Fleet         string `json:"fleet,omitempty"`
 	ClusterID     string `json:"clusterID,omitempty"`
@@ -55,8 +59,8 @@ type Refusal struct {
 	Own *Destination `json:"own,omitempty"`
 }
 
-// Cause names the recorded fleet, the table, and the parts of the destination that differ. The
-// table's name is quoted already.
+// Cause returns a message that says which fleet the table belongs to, and how that fleet's
+// destination differs from this one's. The caller must quote table.
 func (r Refusal) Cause(table string) string {
 	var recorded, own []string
 	compare := func(inRecord, inFleet string) {

@@ -24,21 +24,22 @@ type ProvisionFailure struct {
 	// Previous comes with the code DestinationProtected. It is the table or topic that
 	// destination.replaces must name.
 	Previous string `json:"previous,omitempty"`
-	// Refusal is set beside Previous if another fleet has recorded that topic.
+	// Refusal is set too if Previous is a topic that another fleet has recorded for the table.
 	Refusal
 }
 
 // Created says what a Job has created, also if it has failed afterwards.
 type Created struct {
 	Table bool `json:"table,omitempty"`
-	// Additions are columns, indexes, the trigger or the relays' own tables, for an outbox that
-	// existed.
+	// Additions is set if the outbox table existed, and the Job has added columns, indexes, the
+	// trigger or the relayfleet_* tables.
 	Additions bool `json:"additions,omitempty"`
 	Topic     bool `json:"topic,omitempty"`
 	// Partitions and Replicas are those of the new topic, or 0 if they are unknown.
 	Partitions int `json:"partitions,omitempty"`
 	Replicas   int `json:"replicas,omitempty"`
-	// Publications are the first MaxPublications of those that include the new tables or columns.
+	// Publications lists up to MaxPublications logical replication publications that include the
+	// new tables or columns.
 	Publications []Publication `json:"publications,omitempty"`
 }
 
@@ -51,7 +52,7 @@ const MaxPublications = 3
 type Publication struct {
 	Name      string   `json:"name"`
 	NewTables []string `json:"newTables,omitempty"`
-	// AlteredTables exist, and get new columns.
+	// AlteredTables are the existing tables that get new columns.
 	AlteredTables []string `json:"alteredTables,omitempty"`
 }
 
@@ -75,7 +76,7 @@ const (
 	StepDatabase ProvisionStep = "Database"
 	// StepOwner connects with the login that makes the table.
 	StepOwner ProvisionStep = "Owner"
-	// StepSameDatabase compares the two connections.
+	// StepSameDatabase checks that both logins lead to the same database.
 	StepSameDatabase ProvisionStep = "SameDatabase"
 	// StepTable runs `schema apply`.
 	StepTable ProvisionStep = "Table"

@@ -39,18 +39,18 @@ type Report struct {
 	// Build is the relay's version.
 	Build string `json:"build"`
 	State State  `json:"state"`
-	// Refused are the keys of the settings that this build does not know, or whose
-	// values it does not accept, with State Refusing.
+	// Refused lists the settings keys that this version does not know, or whose values it does not
+	// accept. It is set only in the state Refusing.
 	Refused []string `json:"refused,omitempty"`
-	// IsSpare is set while the relay waits without shards, because another one keeps up alone.
-	// Relays of earlier versions are never spares.
+	// IsSpare is set while the relay is on standby and owns no shard, because another relay handles
+	// the load alone. Older relays never set it.
 	IsSpare bool `json:"spare,omitempty"`
 
 	Database Health `json:"database"`
 	Schema   Health `json:"schema"`
 	Broker   Health `json:"broker"`
-	// Table is the state of the fleet's ownership. With TableOwnedBy, Details has the owner's tag in
-	// hexadecimal.
+	// Table says whether the fleet owns the table. With the code TableOwnedBy, Details has the hash
+	// that identifies the owning fleet (settings.Fleet.Tag), in hexadecimal.
 	Table Health `json:"table"`
 
 	// Ownership describes competing fleets and the recorded destination. Older relays omit it.
@@ -62,8 +62,8 @@ type Report struct {
 	// RefusedCredentials lists the servers whose current credentials fail. The relay may keep
 	// working with earlier ones, but could not connect after a restart.
 	RefusedCredentials map[Credentials]Health `json:"refusedCredentials,omitempty"`
-	// NewConnections is set while the relay works on its open sessions with the database, and has
-	// lately failed to open another for a reason other than its credentials.
+	// NewConnections is set if the relay's open database connections work, but it has recently
+	// failed to open a new one, for a reason other than its credentials.
 	NewConnections *Health `json:"newConnections,omitempty"`
 
 	// Publishing says whether the fleet makes progress. Older relays omit it.
@@ -81,14 +81,15 @@ type Report struct {
 	// Notifications is the state of LISTEN/NOTIFY: OK, NotHeard or NotAnnounced. It is empty if
 	// notifications are not configured, or their state is not known yet.
 	Notifications problem.Code `json:"notifications,omitempty"`
-	// Collector is OK or a problem of the export of spans; empty: no span has been exported yet.
+	// Collector is OK, or says why exporting trace spans fails. It is empty until an export has a
+	// result.
 	Collector problem.Code `json:"collector,omitempty"`
 	// CollectorDetails name the step at which the export fails.
 	CollectorDetails []string `json:"collectorDetails,omitempty"`
 	// Replay is the progress of an OutboxReplay. Only a replay's pod sets it, and that pod reports
 	// nothing else but its identity and state.
 	Replay *Replay `json:"replay,omitempty"`
-	// Rates are this relay's own; readers add those of several relays up.
+	// Rates counts only this relay's work. The operator adds up the rates of a fleet's relays.
 	Rates Rates `json:"rates"`
 	// Busy measures the relay's throughput under full load. Older relays omit it.
 	Busy *Busy `json:"busy,omitempty"`
@@ -106,14 +107,15 @@ type Report struct {
 
 // The values of Report.Limits. Each names a feature that the table lacks.
 const (
-	// LimitAttempts: attempts are not counted, so that they are never used up.
+	// LimitAttempts: the table does not count attempts, so retry.maxAttempts is never reached.
 	LimitAttempts = "attempts"
 	// LimitFailed: there is no FAILED status, so rejected events are retried at the maximum backoff.
 	LimitFailed = "failed"
-	// LimitAge: the age of events is unknown, so attempts alone decide.
+	// LimitAge: the table has no creation time, so only the number of attempts decides when an
+	// event becomes FAILED.
 	LimitAge = "age"
-	// LimitToken: there is no claim token to mark an isolated event, so relay crashes never make an
-	// event FAILED.
+	// LimitToken: the table has no claim token, which would record that an event was claimed alone.
+	// A relay's crash thus cannot be traced to one event, and never makes an event FAILED.
 	LimitToken = "token"
 )
 
@@ -172,15 +174,16 @@ const (
 	OfCollector Credentials = "collector"
 )
 
-// Publishing is the result of a relay's audit of its fleet's progress.
+// Publishing says whether the fleet is publishing its waiting events, as one relay sees it.
 type Publishing struct {
 	// Code is OK, Unchecked or one of problem.NotPublishingCodes.
 	Code problem.Code `json:"code"`
-	// Cause is the best known reason why the fleet does not publish: the Health code of Dependency, a
-	// finding, or CauseUnknown.
+	// Cause is the likeliest reason why the fleet does not publish: the problem of a failing
+	// dependency, a finding of the schema check, or CauseUnknown.
 	Cause problem.Code `json:"cause,omitempty"`
-	// Dependency is database, broker, table or registry if that is the cause. Details are those of its
-	// Health, or name the sessions of the finding ShardsLocked.
+	// Dependency names the failing dependency, if one is the cause: database, broker, table or
+	// registry. Details then repeats its Health.Details. With the cause ShardsLocked, Details names
+	// the sessions that hold the locks.
 	Dependency string   `json:"dependency,omitempty"`
 	Details    []string `json:"details,omitempty"`
 }
@@ -201,7 +204,7 @@ const (
 // MaxRefusingPartitions limits RefusingTopic.Partitions.
 const MaxRefusingPartitions = 16
 
-// RefusingTopic is a topic that takes no records, in some partitions or all, while others do.
+// RefusingTopic is a topic that currently refuses records, in some or all of its partitions.
 type RefusingTopic struct {
 	Name string `json:"name"`
 	// Code is TopicMissing, TopicForbidden, Unreachable or BrokerFailed.
@@ -306,7 +309,8 @@ func Encode(r Report) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode report: %w", err)
 	}
-	// An oversized report drops blocking events one by one. `failed list` still shows them.
+	// Shrink an oversized report by dropping ids from BlockedBy, one at a time. `failed list` still
+	// shows them.
 	if len(data) > MaxBytes && r.Backlog != nil && len(r.Backlog.BlockedBy) > 0 {
 		r.Backlog = new(*r.Backlog)
 		r.Backlog.BlockedBy = r.Backlog.BlockedBy[:len(r.Backlog.BlockedBy)-1]
@@ -317,7 +321,7 @@ func Encode(r Report) ([]byte, error) {
 		return Encode(r)
 	}
 	if o := r.Ownership; len(data) > MaxBytes && o != nil {
-		// The log has the record and the clusters too.
+		// The log has the dropped details too.
 		if short := (Ownership{OtherFleet: o.OtherFleet, CannotRecord: o.CannotRecord}); short != *o {
 			r.Ownership = &short
 			return Encode(r)

@@ -8,8 +8,8 @@ type Delivery string
 const (
 	// AtLeastOnce publishes an event again if its outcome is unknown. The default.
 	AtLeastOnce Delivery = "AtLeastOnce"
-	// ExactlyOnce repeats a batch from the table relayfleet_journal, so that the broker drops what it
-	// already has.
+	// ExactlyOnce resends an interrupted batch with the sequence numbers stored in
+	// relayfleet_journal, so that the broker drops the records that it already has.
 	ExactlyOnce Delivery = "ExactlyOnce"
 )
 
@@ -30,8 +30,8 @@ const (
 	// OrderNone publishes in any order. It is the default with claims in rows, or without a key
 	// column.
 	OrderNone OrderingMode = "None"
-	// OrderKey never publishes an event for the first time before an earlier unresolved event of
-	// its key.
+	// OrderKey publishes the events of each key in order. Only a duplicate can arrive after a later
+	// event of its key.
 	OrderKey OrderingMode = "Key"
 )
 
@@ -99,8 +99,8 @@ const (
 	WakeUpNotify WakeUpMode = "Notify"
 )
 
-// UsesWakeTrigger says whether relays use the trigger relayfleet_wake if the table has it. They
-// need a session for it.
+// UsesWakeTrigger reports whether relays use the trigger relayfleet_wake if the table has it. That
+// needs a lasting database session, which a pooler in transaction mode does not provide.
 func (s Settings) UsesWakeTrigger() bool {
 	return s.WakeUp.Mode == WakeUpAuto && s.Database.Pooling != PoolingTransaction
 }

@@ -244,7 +244,7 @@ func (d Database) WithURL(url string) Database {
 	return d
 }
 
-// URL is what WithURL has set, or "".
+// URL returns the connection URL from the command line (see WithURL), or "".
 func (d Database) URL() string {
 	if d.url == nil {
 		return ""
@@ -259,7 +259,8 @@ func (d Database) URLDecidesTLS() bool { return d.url != nil && d.TLS == TLS{} }
 // .NET.
 var connectionString = regexp.MustCompile(`(?i)://|^[^/]*:([^/\\][^/]*)?@|^\W*postgres(ql)?:|(^|[\s;?&'"])(password|pwd)\s*=`)
 
-// LooksLikeURI reports whether text may be a connection string, which no message may quote.
+// LooksLikeURI reports whether text may be a connection string. Messages must not quote such text,
+// because it may contain a password.
 func LooksLikeURI(text string) bool { return connectionString.MatchString(text) }
 
 // fileName refuses a URI, because the error of opening it as a file would show its password.

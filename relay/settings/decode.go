@@ -23,7 +23,7 @@ func decode(data []byte, target any) error {
 		return nil
 	}
 	if err := CheckSpaces(data); err != nil {
-		return err // Further problems would only be its effects.
+		return err // Any other errors would only follow from the bad spaces.
 	}
 	var tree any
 	if err := yaml.UnmarshalStrict(data, &tree); err != nil {
@@ -34,7 +34,8 @@ func decode(data []byte, target any) error {
 	if len(p) > 0 {
 		return errors.Join(p...)
 	}
-	// Some values decode alone but not in place, such as a number for a text in an embedded struct.
+	// The check above decodes each value on its own, and so misses a few type errors, such as a
+	// number given for a string field of an embedded struct.
 	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return &problem{strings.TrimPrefix(mismatch.Field, "Settings."), "must be " + describe(mismatch.Type)}
 	}

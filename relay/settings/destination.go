@@ -43,9 +43,9 @@ func (s Settings) EffectiveTopicFrom() TopicFrom {
 	return TopicFrom{Column: m.Topic}
 }
 
-// DestinationVariable is the environment variable in which the operator passes the key destination,
-// as JSON. The key is not in the operator's file, because it is on by default and the relays of a
-// pinned older image would refuse the file.
+// DestinationVariable is the environment variable in which the operator passes the "destination"
+// section of the settings, as JSON. Nearly every fleet has that section, and if it were in the
+// file, relays pinned to an older image would refuse it as an unknown key.
 const DestinationVariable = "RELAYFLEET_DESTINATION"
 
 // withOperatorsDestination reads DestinationVariable, if the operator has written the file.

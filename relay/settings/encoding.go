@@ -64,8 +64,8 @@ const (
 // partitions.
 func (r SchemaRegistry) KeyVersion(subject string) int { return max(r.Versions[subject], 1) }
 
-// KeyFormat returns a fingerprint of the key encoding, which is equal for settings that give each
-// key the same bytes. It is empty for keys that are sent as they are stored.
+// KeyFormat returns a fingerprint of the key encoding. Settings with the same fingerprint encode a
+// key to the same bytes. It is empty if keys are sent as they are stored.
 func (s Settings) KeyFormat() string {
 	if s.Encoding.Key == KeyPlain {
 		return ""

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// Fleet is the identity of the resource that the relay belongs to. One table is for
-// one fleet. Without an operator, relays are one fleet if their namespace and name
-// are the same, or if they have neither and publish to the same place.
+// Fleet identifies the fleet that a relay belongs to. Only one fleet may work on a table. Without
+// an operator, relays form one fleet if they have the same namespace and name, or if they have
+// neither and use the same brokers and topic.
 type Fleet struct {
 	// Namespace identifies the fleet, together with its name.
 	Namespace string `json:"namespace,omitempty"`

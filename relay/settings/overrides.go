@@ -61,7 +61,7 @@ func (o Overrides) complete(s Settings) (Settings, error) {
 
 func (o Overrides) validate(s Settings) error {
 	if o.DatabaseOnly {
-		// This copy is only validated.
+		// The placeholders only satisfy validation; s is a copy.
 		s.Topic = cmp.Or(s.Topic, "unused")
 		if len(s.Kafka.BootstrapServers) == 0 {
 			s.Kafka.BootstrapServers = []string{"unused:9092"}

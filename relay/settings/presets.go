@@ -21,7 +21,8 @@ var presets = map[Preset]TableMapping{
 		Status: "status", Generation: "generation", LeaseUntil: "lease_until", NextAttemptAt: "next_attempt_at",
 		Ready: "READY", InProgress: "INPROGRESS", Sent: "SENT",
 	},
-	// The statuses 4 and 5 belong to the consumer.
+	// StatusCodes has numeric statuses. Only the application's consumer sets 4 and 5, so they are
+	// not mapped.
 	PresetStatusCodes: {
 		ID: "id", EventID: "event_id", Key: "aggregate_key", Payload: "payload", Priority: "priority",
 		Status: "send_status", Generation: "generation", ClaimToken: "claim_token", Attempts: "attempts",

@@ -90,8 +90,9 @@ func (r SchemaRegistry) RequiredSubjects(fleetTopic string, encoding Encoding) [
 	return slices.Compact(subjects)
 }
 
-// LacksPin reports whether payloads are binary Avro although no version is pinned, or a required
-// subject has none. Such payloads are framed with the latest version, whichever version wrote them.
+// LacksPin reports whether payloads are binary Avro and a schema version is not pinned: either none
+// at all, or not that of a required subject. Such payloads get the id of the latest schema version,
+// even if they were written with another.
 func (r SchemaRegistry) LacksPin(fleetTopic string) bool {
 	if r.AvroInput != AvroFromBinary {
 		return false

@@ -103,8 +103,8 @@ func sorted(values []string) []string {
 // to replay.
 func (s Settings) RecordsFailed() bool { return s.withDefaults().TableMapping().RecordsFailed() }
 
-// RepublishLimit says which published events a republish cannot find, because relays delete their
-// rows. It is empty if they keep all.
+// RepublishLimit returns a note for the user that says which events cannot be published again,
+// because retention deletes their rows. It is empty if all published rows are kept.
 func (s Settings) RepublishLimit() string {
 	switch retention := s.withDefaults().Retention; {
 	case retention.Policy != RetentionDelete:

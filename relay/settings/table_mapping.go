@@ -163,8 +163,8 @@ func (m TableMapping) ClaimedStatus() string {
 	return m.Ready
 }
 
-// MappedColumn pairs a role, named after the column of the Relayfleet preset, with the mapped
-// column.
+// MappedColumn pairs a column's purpose (Role), such as "event_id", with its name in the user's
+// table (Column).
 type MappedColumn struct{ Role, Column string }
 
 // MappedColumns are all columns that the table is expected to have.
@@ -227,7 +227,8 @@ func (m TableMapping) ByShard() bool { return m.Status == "" }
 // RecordsFailed says whether the table can mark an event as FAILED.
 func (m TableMapping) RecordsFailed() bool { return m.Failed != "" || m.ByShard() }
 
-// withoutClaims replaces a preset's claim columns with those of preset Queue.
+// withoutClaims adapts a preset to claims by shard. It keeps the columns that describe the event,
+// such as key and payload, and takes all others from preset Queue, which has no status or lease.
 func (m TableMapping) withoutClaims() TableMapping {
 	queue := presets[PresetQueue]
 	queue.ID, queue.EventID, queue.Sequence, queue.Topic, queue.TopicTemplate = m.ID, m.EventID, m.Sequence, m.Topic, m.TopicTemplate

@@ -210,8 +210,8 @@ func (p *problems) deletable(statuses []string) {
 	}
 }
 
-// Supports checks ordering by key, priorities and the statuses that retention deletes against the
-// mapping. Parse includes the check.
+// Supports returns an error if the table cannot provide the requested features: ordering by key,
+// priorities, or the deletion of rows with the given statuses. Parse includes the check.
 func (m TableMapping) Supports(byKey, byPriority bool, deleted []string) error {
 	var p problems
 	p.features(m, byKey, byPriority, deleted)

@@ -134,7 +134,8 @@ func (p *problems) template(path, value string) {
 	p.topicCharacters(path, fixed)
 }
 
-// splitTemplate returns the text between the columns, and the columns.
+// splitTemplate splits a topic template into its literal text and its column names. For
+// "orders.{region}", these are "orders." and "region".
 func splitTemplate(value string) (fixed string, columns []string, ok bool) {
 	for value != "" {
 		before, rest, found := strings.Cut(value, "{")

@@ -1,6 +1,6 @@
-// Package fleet reads and changes fleets with the user's own rights, for the commands and the page
-// of the kubectl plugin. It never shows the content of a Secret. Its errors are sentences for
-// users.
+// Package fleet reads and changes fleets with the user's own permissions, for the kubectl plugin's
+// commands and web page. It never shows the content of a Secret. Its errors are worded so that they
+// can be shown to users as they are.
 package fleet
 
 import (
@@ -23,7 +23,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/decoding"
 )
 
-// Cluster is a connection with the user's credentials.
+// Cluster is a connection to the Kubernetes API server, with the user's credentials.
 type Cluster struct {
 	// Client is the client for OutboxRelay and OutboxReplay, and needs no API discovery. Kubernetes
 	// is the client for the built-in kinds.
@@ -99,6 +99,6 @@ func New(config *rest.Config) (c *Cluster, err error) {
 	return c, err
 }
 
-// FieldManager is the plugin's name in managed fields. Flux takes over, and then removes, the
-// fields of every manager whose name begins with kubectl.
+// FieldManager is the plugin's name in metadata.managedFields. It must not begin with "kubectl",
+// because Flux takes over the fields of such managers and then removes them.
 const FieldManager = "relayfleet-plugin"

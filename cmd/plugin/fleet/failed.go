@@ -26,7 +26,8 @@ type FailedEvent struct {
 	FailedAt     *time.Time `json:"failedAt,omitempty"`
 	Error        string     `json:"error,omitempty"`
 	PayloadBytes *int64     `json:"payloadBytes,omitempty"`
-	// Blocked counts the later events of its key, up to CountLimit. An older relay leaves it out.
+	// Blocked counts the later events with the same key that wait behind this one, up to
+	// CountLimit. An older relay leaves it out.
 	Blocked *int64 `json:"blocked,omitempty"`
 }
 
@@ -70,8 +71,8 @@ func (c *Cluster) FindFailedEvents(ctx context.Context, key client.ObjectKey, fi
 	return events, nil
 }
 
-// DescribeFailedEvent returns the relay's description of one FAILED event. The text is not safe for
-// a terminal.
+// DescribeFailedEvent returns the output of `relayfleet failed show` for one event. Replace its
+// control characters before printing it to a terminal.
 func (c *Cluster) DescribeFailedEvent(ctx context.Context, key client.ObjectKey, id string, withPayload bool) (string, error) {
 	var output strings.Builder
 	err := c.RunInRelay(ctx, key, &output, "failed", "show", "--payload="+strconv.FormatBool(withPayload), "--", id)

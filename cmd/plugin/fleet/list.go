@@ -16,14 +16,15 @@ import (
 
 // Scope is the set of namespaces in which the plugin looks for fleets.
 type Scope struct {
-	// Namespaces has one empty name for the whole cluster.
+	// Namespaces lists them. A single empty name stands for the whole cluster.
 	Namespaces []string
 	// Notes say why the user sees less than they may expect.
 	Notes []string
 }
 
-// Scope is the namespace of --namespace, or else the whole cluster, or else the namespaces that the
-// user may see.
+// Scope decides where to look for fleets: in the namespace given with --namespace, and otherwise in
+// the whole cluster. A user who may not list fleets cluster-wide gets the namespaces in which they
+// may.
 func (c *Cluster) Scope(ctx context.Context) (scope Scope, err error) {
 	scope.Namespaces = []string{metav1.NamespaceAll}
 	if c.NamespaceIsExplicit {

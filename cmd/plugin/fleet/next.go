@@ -66,8 +66,9 @@ func operatorStep(relay *v1alpha1.OutboxRelay) string {
 	return check
 }
 
-// commandFor returns a sentence with a command that helps to diagnose or fix the reason, or "". It
-// chooses by the specific condition that has the reason, because Ready and Stalled only repeat it.
+// commandFor returns a sentence with a command that helps to diagnose or fix a problem, or "". The
+// command depends on the reason and on the condition that reports it, such as SchemaValid. Ready
+// and Stalled are ignored, because they only repeat the reasons of other conditions.
 func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 	foundBy := func(condition string) bool {
 		c := meta.FindStatusCondition(relay.Status.Conditions, condition)
@@ -136,8 +137,8 @@ var (
 	plainWord     = regexp.MustCompile(`^[\w@%+:,./-]+$`)
 )
 
-// WithFlags adds flags such as --context to the commands of the advice, which would otherwise act
-// on another cluster.
+// WithFlags adds flags such as --context to the kubectl commands that the summary suggests. Without
+// them, a copied command could act on another cluster.
 func (s Summary) WithFlags(flags []string) Summary {
 	s.Next, s.Problems = withFlags(s.Next, flags), slices.Clone(s.Problems)
 	for i := range s.Problems {

@@ -45,8 +45,9 @@ func (c *Cluster) FindAbsentOperators(ctx context.Context, scope Scope) AbsentOp
 	return absent
 }
 
-// hasLostLeader reports whether the leader's Lease is overdue. It returns false if the namespace's
-// Lease has been renewed since then, because the operator now runs without leader election.
+// hasLostLeader reports whether the operator has stopped renewing its leader election Lease. It
+// returns false if the operator has renewed its Lease on the namespace since then, which means that
+// it now runs without leader election.
 func hasLostLeader(leader, namespace *coordinationv1.Lease, now time.Time) bool {
 	if leader == nil || leader.Spec.RenewTime == nil {
 		return false

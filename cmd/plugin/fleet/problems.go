@@ -32,8 +32,9 @@ const (
 // States lists all states, the worst first.
 var States = conditions.States
 
-// ScriptState returns the value of the field "state" in JSON and YAML output. It differs from the
-// displayed state in two cases, Healthy and FailedEvents, on which scripts rely.
+// ScriptState returns the value of the field "state" in JSON and YAML output. For compatibility
+// with scripts, it differs from the displayed state in two cases: Publishing becomes Healthy, and
+// any state with the reason EventsFailed becomes FailedEvents.
 func ScriptState(state State, reason string) State {
 	switch {
 	case state == Publishing:
@@ -67,7 +68,8 @@ func withAdvice(relay *v1alpha1.OutboxRelay, p conditions.Problem) Problem {
 	}
 }
 
-// problemsOf lists each cause once, the worst first.
+// problemsOf lists a fleet's problems, the worst first. A cause that shows in several conditions is
+// listed once.
 func problemsOf(relay *v1alpha1.OutboxRelay, now time.Time) []conditions.Problem {
 	if problem := decoding.Problem(relay); problem != "" {
 		return []conditions.Problem{

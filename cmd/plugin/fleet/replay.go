@@ -39,8 +39,9 @@ func endingAt(s v1alpha1.ReplaySelection, end metav1.Time) v1alpha1.ReplaySelect
 	return s
 }
 
-// StartDryRun creates an OutboxReplay that only counts. Its requester is the user, as the API
-// server knows them. Without Selection.FailedBefore, it selects what has failed until now.
+// StartDryRun creates an OutboxReplay that only counts the selected events. It records the user's
+// Kubernetes user name as the requester. If Selection.FailedBefore is not set, the time range ends
+// now.
 func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair Repair) (*v1alpha1.OutboxReplay, error) {
 	relay, err := c.Get(ctx, key)
 	if err != nil {
@@ -77,7 +78,7 @@ func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair 
 
 // nextSecond returns the API server's time, which is closer to the database's than a laptop's is.
 // It reads the time from a dry-run create, and rounds it up to include the events of the current
-// second. That is safe, because a replay waits for a time in the future.
+// second. A time in the future is safe, because the replay waits until it has passed.
 func (c *Cluster) nextSecond(ctx context.Context, probe *v1alpha1.OutboxReplay) (metav1.Time, error) {
 	probe.Spec.Selection, probe.Spec.MarkFailed = v1alpha1.ReplaySelection{FailedBefore: metav1.Now()}, false
 	err := c.Client.Create(ctx, probe, client.DryRunAll)
@@ -104,7 +105,8 @@ func tableIdentity(relay *v1alpha1.OutboxRelay) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256(fields))
 }
 
-// Execute turns a dry run of StartDryRun into a replay.
+// Execute sets spec.execute on an OutboxReplay that StartDryRun has created, so that the counted
+// events are really changed.
 func (c *Cluster) Execute(ctx context.Context, key client.ObjectKey) error {
 	replay := &v1alpha1.OutboxReplay{}
 	if err := c.Client.Get(ctx, key, replay); err != nil {
@@ -126,7 +128,8 @@ func (c *Cluster) Execute(ctx context.Context, key client.ObjectKey) error {
 // DefaultReplayLimit is the default of an OutboxReplay's selection.limit.
 const DefaultReplayLimit = 100_000
 
-// ReplaySummary says who has replayed what, why, and how far it is.
+// ReplaySummary describes an OutboxReplay for display: its requester, reason, selection and
+// progress.
 type ReplaySummary struct {
 	Name         string      `json:"name"`
 	RequestedBy  string      `json:"requestedBy"`
@@ -185,7 +188,8 @@ func SummarizeReplay(replay *v1alpha1.OutboxReplay) ReplaySummary {
 		Message:      "waiting for the operator",
 	}
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
-	// While the operator retries a request, only the condition has the new generation.
+	// Ignore a status that describes an earlier spec. Check both generations, because while the
+	// operator retries a failed API call, it updates only the one in the condition.
 	if ready == nil || max(status.ObservedGeneration, ready.ObservedGeneration) < replay.Generation {
 		return s
 	}
@@ -195,7 +199,9 @@ func SummarizeReplay(replay *v1alpha1.OutboxReplay) ReplaySummary {
 		s.Next = plainText(conditions.ReplayAction(ready.Reason))
 	}
 	operatorMisreadsSpec := func() bool { return status.Request != "" && status.Request != resources.ReplayRequest(replay) }
-	// An operator that predates selection.until ignores it, and so derives a different request.
+	// An operator that is too old to know selection.until sees a selection without an end, and
+	// stalls the replay. It can be recognized by status.request, a hash of the spec as the operator
+	// has read it, which then differs from the hash computed here.
 	if s.Stalled && !spec.Selection.Until.IsZero() && operatorMisreadsSpec() {
 		s.Next = "The operator is too old to select by topic or by a range of time. Upgrade the operator."
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 )
 
-// Summary is a fleet at a glance. A nil number is unknown.
+// Summary holds the state and the main figures of a fleet, for display. A nil number is unknown.
 type Summary struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
@@ -30,13 +30,13 @@ type Summary struct {
 	TargetSeconds int32  `json:"targetSeconds"`
 	Waiting       *int64 `json:"waiting,omitempty"`
 	Failed        *int64 `json:"failed,omitempty"`
-	// Blocked events wait for an earlier one of their key. They are not Waiting, and only
-	// OldestUnsentSeconds covers them.
+	// Blocked counts the events that wait behind an earlier event with the same key. They are left
+	// out of Waiting and AgeSeconds, but included in OldestUnsentSeconds.
 	Blocked             *int64 `json:"blocked,omitempty"`
 	OldestUnsentSeconds *int64 `json:"oldestUnsentSeconds,omitempty"`
 	// BlockedBy are the ids of up to ten FAILED events that block others.
 	BlockedBy []string `json:"blockedBy,omitempty"`
-	// Estimated is an estimate of Waiting plus Blocked, once counting has stopped.
+	// Estimated is an estimate of Waiting plus Blocked, for a backlog that has reached CountLimit.
 	Estimated *int64 `json:"estimated,omitempty"`
 	// CountLimit caps Waiting, Failed and Blocked: a count that equals it means "or more".
 	CountLimit      *int64   `json:"countLimit,omitempty"`
@@ -53,7 +53,7 @@ type Summary struct {
 	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
 
 	ReadyRelays int32 `json:"readyRelays"`
-	// SpareRelays are those of the ready relays that wait without shards.
+	// SpareRelays counts the ready relays that are on standby and own no shard of the table.
 	SpareRelays   int32  `json:"spareRelays,omitempty"`
 	DesiredRelays *int32 `json:"desiredRelays,omitempty"`
 	Suspended     bool   `json:"suspended"`

@@ -25,7 +25,7 @@ type Snapshot[T client.Object] struct {
 	Err       error
 }
 
-// IsPermanent is true for an error of a watch that waiting does not fix.
+// IsPermanent reports whether a watch has failed with an error that a retry will not fix.
 func IsPermanent(err error) bool {
 	return apierrors.IsUnauthorized(err) || apierrors.IsForbidden(err) || apierrors.IsNotFound(err)
 }
@@ -88,7 +88,7 @@ func (w watcher[T]) listAndWatch(ctx context.Context) error {
 		return err
 	}
 	objects := map[client.ObjectKey]T{}
-	_ = meta.EachListItem(list, func(item runtime.Object) error { // Fails only for what is not a list.
+	_ = meta.EachListItem(list, func(item runtime.Object) error { // Cannot fail for a list.
 		objects[client.ObjectKeyFromObject(item.(T))] = item.(T)
 		return nil
 	})

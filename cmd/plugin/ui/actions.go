@@ -35,7 +35,8 @@ type action func(context.Context, request) (any, error)
 
 const actionTimeout = time.Minute
 
-// answer sends an action's result as JSON, or its error as a plain sentence.
+// answer returns a handler that runs act, and responds with its result as JSON or its error as
+// plain text.
 func (s *Server) answer(act action) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked := request{

@@ -53,7 +53,8 @@ func (s *Server) failedEvent(ctx context.Context, r request) (any, error) {
 	return events[0], nil
 }
 
-// recordSize is the part of an error that differs among records that are too large.
+// recordSize matches the size in the error of a record that is too large. The size is masked, so
+// that all such errors fall into one group.
 var recordSize = regexp.MustCompile(`has \d+ bytes`)
 
 // groupByError groups FAILED events by their error text, the largest group first.

@@ -26,9 +26,9 @@ func newLogin(connect func() (*fleet.Cluster, error)) (*login, error) {
 
 func (l *login) cluster() *fleet.Cluster { return l.current.Load() }
 
-// check explains the error of a request. If the login has expired, it reads the kubeconfig again
-// for the next request, because some tools log in by writing a token there. It never follows the
-// kubeconfig to another context or cluster.
+// check rewords the error of a request for the user. If the login has expired, it also reloads the
+// kubeconfig, because some login tools write a fresh token there. It keeps the old connection if
+// the kubeconfig now points to another context or cluster.
 func (l *login) check(err error) error {
 	old := l.cluster()
 	if apierrors.IsUnauthorized(err) {

@@ -20,8 +20,8 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-// mirror is a copy of some objects of the cluster, kept by one list and one watch. After an error,
-// the reflector tries again with a growing delay of up to a minute.
+// mirror is a local cache of Kubernetes objects, which a client-go reflector keeps up to date.
+// After an error, the reflector retries with a growing delay of up to a minute.
 type mirror struct {
 	store cache.Store
 
@@ -76,7 +76,8 @@ func customSource(l *login, namespace string, selector labels.Selector, empty cl
 	}
 }
 
-// listFirst turns streaming lists off. So a watch starts only when the store is complete.
+// listFirst makes the reflector list all objects before it watches, instead of streaming the
+// initial list through the watch. The start of a watch then shows that the cache is loaded.
 type listFirst struct{ *cache.ListWatch }
 
 func (listFirst) IsWatchListSemanticsUnSupported() bool { return true }
@@ -134,7 +135,8 @@ func (m *mirror) report(isLoaded bool, err error) {
 	}
 }
 
-// read returns the objects of mirrors, which must not be changed, and their worst health.
+// read returns the objects of all mirrors, and their combined health: loaded only if all are, with
+// the first error. The objects are shared, so callers must not change them.
 func read[T any](mirrors ...*mirror) (objects []*T, worst health) {
 	worst.Loaded = true
 	for _, m := range mirrors {

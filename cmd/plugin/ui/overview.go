@@ -38,7 +38,8 @@ func newRow(relay *v1alpha1.OutboxRelay, summary fleet.Summary) row {
 	}}
 }
 
-// overview renders the list of fleets: a part named NAMESPACE/NAME for each, and their order.
+// overview returns the data of the page that lists all fleets. Each fleet is under the key
+// NAMESPACE/NAME, and "order" lists these keys, the worst fleet first.
 func (s *Server) overview(now time.Time) parts {
 	relays, cluster := read[v1alpha1.OutboxRelay](s.fleets...)
 	all := parts{"cluster": cluster, "states": fleet.States}

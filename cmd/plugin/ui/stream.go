@@ -15,9 +15,9 @@ import (
 // changed are sent.
 type parts map[string]any
 
-// stream sends server-sent events: first every part, then the changes, with null for a part that is
-// gone. It renders by the clock, because a status also becomes outdated without any change in the
-// cluster.
+// stream sends the page's data to a browser tab as server-sent events: first all parts, then the
+// changed ones, with null for a part that is gone. It looks for changes on a timer, because a
+// status can become outdated without any change in the cluster.
 func (s *Server) stream(w http.ResponseWriter, r *http.Request) {
 	render := s.overview
 	if query := r.URL.Query(); query.Has("fleet") {
@@ -27,7 +27,7 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	fmt.Fprint(w, "retry: 2000\n\n")
 	sent := sentParts{}
-	// The first updates come sooner, since a new page waits for its lists.
+	// Update more often at first, so that a new page shows its data as soon as that is loaded.
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		current := render(time.Now())
 		current["session"] = s.session()
