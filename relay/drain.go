@@ -215,8 +215,8 @@ func (d *Drain) isDrained(b event.Backlog, table event.Capabilities) bool {
 		d.busyAt = time.Now()
 	}
 	d.last, d.postponed = b, 0
-	isAllSent := table.HasCreatedAt && b.OldestUnsent == 0 && unresolved(b) == 0
-	if isAllSent {
+	hasNoPendingRows := table.HasCreatedAt && b.OldestUnsent == 0 && unresolved(b) == 0
+	if hasNoPendingRows {
 		clear(d.refused) // Another relay has published them, or a user has deleted them.
 	}
 	mayUnblock := b.Blocked > 0 && time.Since(d.busyAt) < unblockWait+time.Duration(b.Blocked)*unblockWaitPerEvent

@@ -186,8 +186,8 @@ func (f *framer) encode(ctx context.Context, e *event.Event, recordName string) 
 	err := f.tryEncode(e, found.schema, recordName)
 	// The cached schema may be out of date, but no other version helps a payload that exceeds a
 	// limit.
-	mayFitOtherVersion := err != nil && !found.isFresh && !limit.IsExceeded(err)
-	if mayFitOtherVersion {
+	shouldRefreshSchema := err != nil && !found.isFresh && !limit.IsExceeded(err)
+	if shouldRefreshSchema {
 		if f.mayBeOfEarlierVersion(err) && f.tryRecentEarlierVersions(e, found, recordName) {
 			return nil
 		}
