@@ -129,11 +129,11 @@ func TestLastFreeWorkerDefersNoSettle(t *testing.T) {
 func TestDeferredSettleFreesItsWorkerWhenNoOtherIsFree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newNotifiedRelay(2)
-		r.store.claimTakes, r.publisher.took = 10*time.Millisecond, 15*time.Millisecond
+		r.store.claimTakes, r.publisher.took = 10*time.Millisecond, 2*shardBatchWait+7*time.Millisecond
 		defer r.start(t)()
 		time.Sleep(time.Second)
-		r.commit(10 * time.Millisecond) // The first batch is sent from 10 to 25 ms.
-		r.commit(10 * time.Millisecond) // The second is claimed from 18 to 28 ms, and sent until 43 ms.
+		r.commit(10 * time.Millisecond) // The first batch is sent from 10 to 33 ms.
+		r.commit(10 * time.Millisecond) // The second is claimed from 26 to 36 ms, and sent until 59 ms.
 		r.notify()
 		time.Sleep(shardBatchWait + time.Millisecond)
 		synctest.Wait()
