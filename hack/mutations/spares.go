@@ -6,7 +6,7 @@ import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
 var peekMutations = []mutation{
 	{
 		"a peek that replaces a claim while a writer is open",
-		overlay.Change{File: shards + "/plan.go", Old: `!view.IsDrained(int64(id))`, New: `view == nil`},
+		overlay.Change{File: shards + "/plan.go", Old: `!view.IsDrained(int64(id))`, New: `view == nil && id < 0`},
 		test{shards, "TestPeekReplacesNoClaimWhileAWriterIsOpen"},
 	},
 	{
