@@ -21,7 +21,7 @@ const (
 	peeksPerSilence = 20
 	// shortestPeek trades latency for the database's CPU: at 20 commits a second, most round trips are
 	// peeks.
-	shortestPeek = 5 * time.Millisecond
+	shortestPeek = 4 * time.Millisecond
 	// commitWait is the time between a peek that has seen an insert and the claim.
 	commitWait = 2 * time.Millisecond
 )

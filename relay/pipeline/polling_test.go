@@ -24,13 +24,13 @@ func TestNextStep(t *testing.T) {
 		"an overdue poll does not wait":        {situation{pollInterval: 20 * ms, sinceClaim: 30 * ms, canPeek: true}, 0, claim},
 		"the slowest polls are at the ticks":   {situation{pollInterval: 125 * ms}, 40 * ms, claim},
 
-		"peeks come between polls":             {situation{canPeek: true, pollInterval: 20 * ms}, 5 * ms, peek},
+		"peeks come between polls":             {situation{canPeek: true, pollInterval: 20 * ms}, 4 * ms, peek},
 		"a peek waits for the batch to gather": {situation{canPeek: true, isDrained: true, batchWait: 9 * ms}, 7 * ms, peek},
 		"an insert gets time to commit":        {situation{canPeek: true, isDrained: true, hasDrawn: true}, 2 * ms, claim},
 		"peeks slow down with the silence":     {situation{canPeek: true, isDrained: true, sinceInsert: time.Second}, 50 * ms, peek},
 		"the slowest peeks are at the ticks":   {situation{canPeek: true, isDrained: true, sinceInsert: time.Hour}, 40 * ms, peek},
 		"an open writer needs polls":           {situation{canPeek: true, pollInterval: 125 * ms, sinceInsert: time.Hour}, 40 * ms, claim},
-		"a drained table is still checked":     {situation{canPeek: true, isDrained: true, sinceClaim: 1499 * ms}, 5 * ms, claim},
+		"a drained table is still checked":     {situation{canPeek: true, isDrained: true, sinceClaim: 1499 * ms}, 4 * ms, claim},
 
 		"a notified relay polls for silent writers": {situation{expectsSignals: true, pollInterval: 3 * ms, canPeek: true}, 165 * ms, claim},
 		"a peek is enough for that once drained":    {situation{expectsSignals: true, canPeek: true, isDrained: true}, 165 * ms, peek},
