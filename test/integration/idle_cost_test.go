@@ -46,8 +46,8 @@ func TestWorkFollowsEventsNotTime(t *testing.T) {
 	f.produce(500)
 	f.awaitSent()
 	require.True(t, f.becomesTrue(wakeLockIsHeld, soon))
-	// While the machine is overloaded, slow background statements keep a further connection in use.
-	require.Eventually(t, func() bool { return f.relaySessions() == 3 }, 4*soon, often, "spare connections are closed")
+	// Two sessions hold locks, and the pool needs two when a peek meets a background statement.
+	require.Eventually(t, func() bool { return f.relaySessions() <= 4 }, 4*soon, often, "spare connections are closed")
 
 	// A busy machine can make the relay open and prepare another connection, so the best of some
 	// periods counts. Four round trips a second look for the rows of silent writers.
