@@ -143,11 +143,13 @@ func TestLeaderInAnotherClusterStopsPublishing(t *testing.T) {
 			requireAll(t, event.Unsent, outcomes)
 			requireTwoClusters(t, start().Probe(t.Context()), ofA, ofB)
 
-			reader, err := publish.NewReader(publish.Config{Kafka: settings.Kafka{BootstrapServers: []string{ofA}}, RequestTimeout: timeout})
-			require.NoError(t, err)
-			defer reader.Close()
-			_, err = reader.Newest(t.Context(), fleetTopic, 1, 1)
-			requireTwoClusters(t, err, ofA, ofB)
+			for range 30 { // The result must not depend on which broker sarama picks at random.
+				reader, err := publish.NewReader(publish.Config{Kafka: settings.Kafka{BootstrapServers: []string{ofA}}, RequestTimeout: timeout})
+				require.NoError(t, err)
+				_, err = reader.Newest(t.Context(), fleetTopic, 1, 1)
+				reader.Close()
+				requireTwoClusters(t, err, ofA, ofB)
+			}
 
 			require.NoError(t, a.links[1].SetUpstream(a.direct[1]))
 			requirePublished(t, worker, batch)

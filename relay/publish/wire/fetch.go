@@ -21,14 +21,14 @@ const fetchBytes = 1 << 20
 // Compaction, transaction markers and aborted transactions leave offsets without a record. So the
 // search goes back in ever longer ranges of offsets.
 func (c *Client) NewestRecords(ctx context.Context, from TopicPartition, count int) ([]event.Record, error) {
-	leaders, errs, err := c.Leaders(ctx, []TopicPartition{from}) // sarama would read from a leader in any cluster.
-	if err := errors.Join(append(errs, err)...); err != nil {
+	leader, err := c.leaderOf(ctx, from) // sarama would read from a leader in any cluster.
+	if err != nil {
 		return nil, err
 	}
 	return await(ctx, c, func() (newest []event.Record, err error) {
 		oldest, err := c.sarama.GetOffset(from.Topic, from.Partition, sarama.OffsetOldest)
 		if err != nil {
-			return nil, c.advertised(leaders[0], err)
+			return nil, c.advertised(leader, err)
 		}
 		end, err := c.sarama.GetOffset(from.Topic, from.Partition, sarama.OffsetNewest)
 		for length := int64(count); err == nil && end > oldest && len(newest) < count; length *= 2 {

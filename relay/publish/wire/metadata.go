@@ -235,7 +235,8 @@ type TopicPartition struct {
 }
 
 // Leaders returns a leader or an error for each partition. It waits for connections that are being
-// opened, so that their ConnectionNumber is final, and verifies their cluster.
+// opened, so that their ConnectionNumber is final, and verifies their cluster. The topics must have
+// been looked up, or sarama would ask a random broker for them, which may be in another cluster.
 func (c *Client) Leaders(ctx context.Context, targets []TopicPartition) ([]*sarama.Broker, []error, error) {
 	errs := make([]error, len(targets))
 	for i, t := range targets {
@@ -258,6 +259,20 @@ func (c *Client) Leaders(ctx context.Context, targets []TopicPartition) ([]*sara
 		return nil, nil, err // The abandoned call may still write to errs.
 	}
 	return brokers, errs, nil
+}
+
+// leaderOf returns the verified leader of one partition, and looks its topic up if that is unknown.
+func (c *Client) leaderOf(ctx context.Context, target TopicPartition) (*sarama.Broker, error) {
+	if c.topics[target.Topic] == nil {
+		if _, failed := c.LookUpTopics(ctx, []string{target.Topic}); failed[target.Topic] != nil {
+			return nil, failed[target.Topic]
+		}
+	}
+	leaders, errs, err := c.Leaders(ctx, []TopicPartition{target})
+	if err != nil {
+		return nil, err
+	}
+	return leaders[0], errs[0]
 }
 
 // findLeaders looks for the leader of each target that has no error yet, and adds to the errors.

@@ -14,15 +14,15 @@ import (
 // number unused, which must not exist. Kafka checks the right before it looks for the partition.
 // Other errors say nothing about a right, and are left to the requests that follow.
 func (c *Client) MissingRights(ctx context.Context, existing TopicPartition, unused int32) (missing []string, _ error) {
-	leaders, errs, err := c.Leaders(ctx, []TopicPartition{existing})
-	if err := errors.Join(append(errs, err)...); err != nil {
+	leader, err := c.leaderOf(ctx, existing)
+	if err != nil {
 		return nil, err
 	}
 	_, err = await(ctx, c, func() (*sarama.FetchResponseBlock, error) { return c.fetch(existing, 0) })
 	if errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
 		missing = append(missing, "Read")
 	}
-	r := c.NewRequest(leaders[0])
+	r := c.NewRequest(leader)
 	r.Prepare = func() error { return nil }
 	r.AddBatch(TopicPartition{Topic: existing.Topic, Partition: unused}, &sarama.RecordBatch{
 		Version: 2, PartitionLeaderEpoch: -1, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
