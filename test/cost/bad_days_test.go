@@ -146,13 +146,16 @@ func (d badDay) isMain() bool {
 	return d.transaction.open != nil && (d.history.name == "published" || d.history.name == "retried")
 }
 
+// quickDays are the cases of `make test`.
+var quickDays = []string{"snapshot/published", "writer/published"}
+
 // badDays returns the longest cases first.
 func badDays(b budget) []badDay {
 	var long, others []badDay
 	for _, tx := range transactions {
 		for _, h := range histories {
 			switch d := (badDay{tx, h}); {
-			case !effort.Full() && d.name() != "writer/published":
+			case !effort.Full() && !slices.Contains(quickDays, d.name()):
 			case d.isMain():
 				long = append(long, d)
 			case b.preset == settings.PresetQueue:

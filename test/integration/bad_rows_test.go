@@ -1,5 +1,3 @@
-//go:build verify
-
 package integration
 
 import (

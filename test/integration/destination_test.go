@@ -3,6 +3,7 @@ package integration
 import (
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -167,4 +169,39 @@ func TestRecordDecidesBeforeTheFirstEventToAReplacedCluster(t *testing.T) {
 			require.Zero(t, unrecorded.Load(), "requests to a cluster that the record did not name")
 		})
 	}
+}
+
+func TestTableChangesItsDestinationOnlyOnPurpose(t *testing.T) {
+	t.Parallel()
+	f := newProtectedFleet(t)
+	f.applySchema()
+	f.requireDrains()
+	f.Settings.Topic = f.Name + "-copy"
+	f.requireDrains()
+	require.Equal(t, "uid-of-"+f.Name+" "+f.Name+"-copy", f.record(), "the recorded fleet may change the record")
+
+	f.Settings.Fleet.UID = "made-again"
+	f.requireDrains()
+	require.Equal(t, "made-again "+f.Name+"-copy", f.record())
+	f.Settings.Fleet.UID, f.Settings.Destination.Protect = "unprotected", nil
+	f.requireDrains()
+	require.Equal(t, "made-again "+f.Name+"-copy", f.record(), "a fleet without protection leaves the record of another")
+
+	// The database is a copy, whose record names another cluster. The advice of the refusal is all
+	// that the user needs.
+	f.exec("UPDATE relayfleet_destination SET cluster_id = 'production'")
+	f.Settings.Fleet.UID, f.Settings.Destination.Protect = "staging", new(true)
+	output, err := f.publishOne()
+	require.Error(t, err)
+	require.EqualValues(t, 1, f.count("true"))
+	require.Regexp(t, `with another uid, .* Kafka cluster "production", but this fleet has Kafka cluster "[\w-]+"; if this fleet is a copy, give it its own table.* rebuilt`, output)
+	advice := regexp.MustCompile(`set destination\.replaces: (\{clusterID: "production".*\})`).FindStringSubmatch(output)
+	require.NotNil(t, advice, output)
+	require.NoError(t, yaml.UnmarshalStrict([]byte(advice[1]), &f.Settings.Destination.Replaces))
+	f.requireDrains()
+	require.Equal(t, "staging "+f.Name+"-copy", f.record())
+
+	f.Settings.Destination = settings.Destination{}
+	f.requireDrains()
+	require.Empty(t, f.record(), "the recorded fleet has turned its protection off")
 }
