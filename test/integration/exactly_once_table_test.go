@@ -60,12 +60,11 @@ func TestExactlyOnceLosesNothingToReusedIDs(t *testing.T) {
 	require.Zero(t, f.requireInDoubt(lookAlikes))
 }
 
-// The dump has an entry and further rows, which are all published before the restore. Debian's
-// pg_dump needs its own server.
+// The dump has an entry and further rows, which are all published before the restore.
 func TestExactlyOnceCountsTheRowsOfARestoredDump(t *testing.T) {
 	t.Parallel()
-	const programs = "/usr/lib/postgresql/15/bin/"
-	f := newOnceFleetOn(t, pgserver.StartForTest(t, pgserver.Options{Version: 15, NotDurable: true}))
+	f := newOnceFleetOn(t, pgserver.StartForTest(t, pgserver.Options{Version: pgserver.OldestAvailable(), NotDurable: true}))
+	programs := f.server.ClientPrograms() + "/"
 	events := f.onAllShards()
 	f.leaveEntry(answerLost, events)
 	events = slices.Concat(events, f.commitEvents(f.onAllShards()))

@@ -20,9 +20,6 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
-// oldPrograms are Debian's, which need a server of their own version.
-const oldPrograms, oldVersion = "/usr/lib/postgresql/15/bin", 15
-
 const eventsBeforeUpgrade, eventsAfterUpgrade = 3000, 3010
 
 // stopWhilePublishing runs a slow relay on a backlog and stops it cleanly. It returns how many
@@ -51,7 +48,7 @@ func (s site) requireEachEventOnce() {
 func TestUpgradeGuideWithLogicalReplication(t *testing.T) {
 	buildProgram(t)
 	code := guideBlocks(t)
-	old := newServedSite(t, startServer(t, pgserver.Options{Version: oldVersion, Settings: map[string]string{"wal_level": "logical"}}))
+	old := newServedSite(t, startServer(t, pgserver.Options{Version: pgserver.OldestAvailable(), Settings: map[string]string{"wal_level": "logical"}}))
 	upgraded := newSite(t, startServer(t, pgserver.Options{Version: pgserver.DefaultVersion}))
 	upgraded.brokers = old.brokers
 	old.copyTo(upgraded, code("restore/subscribe"))
@@ -66,7 +63,7 @@ func TestUpgradeGuideWithLogicalReplication(t *testing.T) {
 func TestUpgradeGuideWithPgUpgrade(t *testing.T) {
 	buildProgram(t)
 	ctx, trust := t.Context(), []string{"local all all trust"}
-	old := startServer(t, pgserver.Options{Version: oldVersion, HBA: trust})
+	old := startServer(t, pgserver.Options{Version: pgserver.OldestAvailable(), HBA: trust})
 	upgraded := pgserver.StartForTest(t, pgserver.Options{Version: pgserver.DefaultVersion, HBA: trust, NotDurable: true, WithoutTLS: true})
 	s := newServedSite(t, old)
 	s.stopWhilePublishing()
@@ -89,7 +86,7 @@ func TestUpgradeGuideWithPgUpgrade(t *testing.T) {
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	require.NoError(t, service.Unprivileged().Chown(dir))
 	environment := []string{
-		"PATH=/usr/bin:/bin", "OLD_BIN=" + oldPrograms, "NEW_BIN=" + newPrograms,
+		"PATH=/usr/bin:/bin", "OLD_BIN=" + old.ClientPrograms(), "NEW_BIN=" + newPrograms,
 		"OLD_DATA=" + filepath.Join(old.Dir(), "data"), "NEW_DATA=" + filepath.Join(upgraded.Dir(), "data"),
 	}
 	const prepare = `"$NEW_BIN/pg_checksums" --disable --no-sync "$NEW_DATA" # as on the old server

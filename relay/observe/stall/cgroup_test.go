@@ -16,17 +16,19 @@ import (
 // ten times a second. Others may want the processors too, so it need not be that often.
 func TestThrottledProcessReportsStall(t *testing.T) {
 	t.Parallel()
-	group := filepath.Join("/sys/fs/cgroup/cpu", "relayfleet-test-"+strconv.Itoa(os.Getpid()))
-	if err := os.Mkdir(group, 0o755); err != nil {
-		t.Skipf("needs root and cgroups of version 1: %v", err)
+	// Both versions of cgroups have a period of 100,000 microseconds by default.
+	parent, quota := "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us"
+	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
+		parent, quota = "/sys/fs/cgroup", "cpu.max"
 	}
+	group := filepath.Join(parent, "relayfleet-test-"+strconv.Itoa(os.Getpid()))
+	require.NoError(t, os.Mkdir(group, 0o755), "this test needs root")
 	set := func(file, value string) {
 		require.NoError(t, os.WriteFile(filepath.Join(group, file), []byte(value), 0o600))
 	}
 	t.Cleanup(func() {
 		require.Eventually(t, func() bool { return os.Remove(group) == nil }, 10*time.Second, 10*time.Millisecond)
 	})
-	set("cpu.cfs_period_us", "100000")
-	set("cpu.cfs_quota_us", "2000")
+	set(quota, "2000")
 	start(t, func(pid int) { set("cgroup.procs", strconv.Itoa(pid)) }).awaitStall(300 * time.Millisecond)
 }

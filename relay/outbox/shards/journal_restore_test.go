@@ -4,8 +4,10 @@ package shards_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -89,14 +91,21 @@ func awaitReplay(t *testing.T, server *pgserver.Server, name string) *pgx.Conn {
 	return conn
 }
 
-// It needs Debian's postgresql-15-repack.
+// pg_repack is a system package, which only serves the system's version of PostgreSQL.
 func TestExactlyOnceAfterPgRepackPutsNothingInDoubt(t *testing.T) {
 	t.Parallel()
-	q, server := newJournaledQueueOn(t, pgserver.Options{NotDurable: true, Version: 15})
+	service.Need(t)
+	programs, err := filepath.Glob("/usr/lib/postgresql/*/bin/pg_repack")
+	require.NoError(t, err)
+	require.NotEmpty(t, programs, "hack/verify exactly_once installs pg_repack")
+	var version int
+	_, err = fmt.Sscanf(programs[0], "/usr/lib/postgresql/%d", &version)
+	require.NoError(t, err)
+	q, server := newJournaledQueueOn(t, pgserver.Options{NotDurable: true, Version: version})
 	super := q.Connect(t, "postgres")
 	database.Exec(t, super, "CREATE EXTENSION pg_repack")
 	repack := func() {
-		command := exec.CommandContext(t.Context(), "/usr/lib/postgresql/15/bin/pg_repack",
+		command := exec.CommandContext(t.Context(), programs[0],
 			"--host", service.Loopback, "--port", strconv.Itoa(server.Port()), "--username", "postgres", "--dbname", q.Name)
 		command.Env = []string{"PGPASSWORD=" + server.Password("postgres")}
 		out, err := command.CombinedOutput()

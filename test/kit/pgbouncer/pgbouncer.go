@@ -221,7 +221,8 @@ func (p *Pooler) URI(database, role string) string {
 	return u.String()
 }
 
-// Remove stops the pooler and deletes its files.
+// Remove kills the pooler and deletes its files. After SIGTERM, PgBouncer 1.23 and newer would wait
+// for all clients to disconnect.
 func (p *Pooler) Remove(ctx context.Context) error {
-	return errors.Join(p.process.End(ctx, syscall.SIGTERM, startStopTimeout), p.instance.Remove())
+	return errors.Join(p.process.End(ctx, syscall.SIGKILL, startStopTimeout), p.instance.Remove())
 }

@@ -29,7 +29,7 @@ const OldestVersion = 15
 
 // condaVersions come from conda-forge where micromamba is on the PATH. Without it the default
 // version comes from npm, whose build is slower.
-var condaVersions = map[int]string{OldestVersion: "15.18", DefaultVersion: "18.4"}
+var condaVersions = map[int]string{OldestVersion: "15.18", 16: "16.14", 17: "17.10", DefaultVersion: "18.4"}
 
 // npmVersions are the packages' versions by major version. Their suffix belongs to the packaging:
 // the servers in them are releases.
@@ -62,7 +62,7 @@ func binaries(ctx context.Context, version int, steps service.Steps) (string, er
 	case isOnNPM:
 		return npmBinaries(ctx, npmVersion, steps)
 	}
-	return "", fmt.Errorf("PostgreSQL %d: %w: %s has none (Debian: apt-get install postgresql-%d)", version, ErrNotInstalled, installedDir(version), version)
+	return "", fmt.Errorf("PostgreSQL %d: %w: %s has none, and micromamba is needed to fetch it", version, ErrNotInstalled, installedDir(version))
 }
 
 // OldestAvailable is OldestVersion if that can be had. On a system that has no package of it, and

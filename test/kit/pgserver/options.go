@@ -29,7 +29,7 @@ type Options struct {
 	// Pods lets a cluster's pods connect too.
 	Pods service.PodAccess
 	// Version is the major version: 0 means what VersionVariable says, else 18. Versions 18 and 19 are
-	// fetched; others are taken from /usr/lib/postgresql, where Debian's packages put them. If 15 is
+	// fetched; others are taken from /usr/lib/postgresql, where Debian's packages put them. If one is
 	// not there, micromamba fetches it.
 	Version int
 	// WithoutTLS lets the server speak plain text only. Otherwise it speaks TLS only.
