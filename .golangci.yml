@@ -2,7 +2,7 @@ version: "2"
 
 run:
   timeout: 20m
-  build-tags: [verify]
+  build-tags: [verify, record]
 
 linters:
   default: none

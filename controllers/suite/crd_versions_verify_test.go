@@ -1,5 +1,7 @@
 //go:build verify
 
+//verify:check operator/api_server
+
 package suite
 
 import (

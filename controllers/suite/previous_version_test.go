@@ -20,8 +20,7 @@ import (
 // previousFile holds the objects of the previous version, as etcd stores them. At a release,
 // rewrite it with
 //
-//	RELAYFLEET_TEST_SERVERS=1 go test -tags verify ./controllers/suite \
-//		-run TestWritePrevious -write-previous
+//	RELAYFLEET_TEST_SERVERS=1 go test -tags record ./controllers/suite -run TestWritePrevious
 const previousFile = "testdata/previous.yaml"
 
 // previousImage is the image of the relays in previousFile.

@@ -1,10 +1,9 @@
-//go:build verify
+//go:build record
 
 package suite
 
 import (
 	"bytes"
-	"flag"
 	"os"
 	"testing"
 
@@ -23,13 +22,8 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/manager"
 )
 
-var writePrevious = flag.Bool("write-previous", false, "write what this version leaves in a cluster to "+previousFile)
-
 // TestWritePrevious records four fleets: scaled up, manually sized, suspended and pinned.
 func TestWritePrevious(t *testing.T) { //nolint:paralleltest // It writes a file.
-	if !*writePrevious {
-		t.Skip("only with -write-previous")
-	}
 	f := newFixtureIn(t, "previous")
 	orders := f.outbox(fastScaling)
 	f.create(orders)

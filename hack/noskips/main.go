@@ -46,7 +46,7 @@ func run(in io.Reader, out io.Writer, isVerbose bool) error {
 		return err
 	}
 	if len(p.skipped) > 0 {
-		return errors.New("`make test` allows no skip, but these tests were skipped:\n  " + strings.Join(p.skipped, "\n  "))
+		return errors.New("no test may be skipped, but these were:\n  " + strings.Join(p.skipped, "\n  "))
 	}
 	return nil
 }

@@ -1,5 +1,7 @@
 //go:build verify
 
+//verify:check publishing/packages
+
 package schema_test
 
 import (

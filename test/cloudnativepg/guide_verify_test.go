@@ -1,5 +1,7 @@
 //go:build verify
 
+//verify:check ecosystem/cloudnativepg
+
 package cloudnativepg
 
 import (

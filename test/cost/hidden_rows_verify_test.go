@@ -1,5 +1,7 @@
 //go:build verify
 
+//verify:check load/database
+
 package cost
 
 import (

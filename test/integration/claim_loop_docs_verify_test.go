@@ -1,5 +1,7 @@
 //go:build verify
 
+//verify:check manual/local
+
 package integration
 
 import (

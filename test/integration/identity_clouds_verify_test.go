@@ -1,5 +1,7 @@
 //go:build verify
 
+//verify:check publishing/relays
+
 package integration
 
 import (

@@ -1,5 +1,7 @@
 //go:build verify
 
+//verify:check faults/owner_cut_off
+
 package integration
 
 import (

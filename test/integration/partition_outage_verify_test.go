@@ -1,5 +1,7 @@
 //go:build verify
 
+//verify:check faults/servers
+
 package integration
 
 import (

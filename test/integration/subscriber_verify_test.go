@@ -1,5 +1,7 @@
 //go:build verify
 
+//verify:check exactly_once/selftest
+
 package integration
 
 import (

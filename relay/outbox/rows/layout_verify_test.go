@@ -1,5 +1,7 @@
 //go:build verify
 
+//verify:check publishing/packages
+
 package rows_test
 
 import (

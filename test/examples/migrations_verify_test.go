@@ -1,0 +1,142 @@
+//go:build verify
+
+//verify:check manual/examples
+
+package examples
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// relayObjects describes the tables and the sequence that the guides create, with their grants,
+// columns and indexes.
+const relayObjects = `
+WITH tables AS (SELECT oid, relacl FROM pg_class WHERE relkind IN ('r', 'S') AND relname ~ '^(outbox|inbox|relayfleet_)')
+SELECT concat_ws(' ', oid::regclass, relacl) FROM tables
+UNION SELECT concat_ws(' ', oid::regclass, attname, atttypid::regtype, attnotnull, atthasdef, attidentity)
+      FROM tables JOIN pg_attribute ON attrelid = oid AND attnum > 0 AND NOT attisdropped
+UNION SELECT pg_get_indexdef(indexrelid) FROM tables JOIN pg_index ON indrelid = oid
+ORDER BY 1`
+
+// keepsOutbox runs a migration that creates the table orders, with the relays' own tables in each
+// of their two places. The tables of the other guides must survive it too.
+func keepsOutbox(t *testing.T, migrate func(*shop)) {
+	t.Helper()
+	line := block(t, tableBlock)
+	for _, line := range []string{line, replaced(t, line, " --own-schema", "")} {
+		s := emptyShop(t)
+		s.execAs("owner", printed(t, line)+block(t, "scheduled/table")+block(t, inboxBlock))
+		before := s.column(relayObjects)
+		migrate(s)
+		require.Equal(t, before, s.column(relayObjects))
+		s.requireWorking()
+	}
+}
+
+// dropsIndexes shows that a migration without the guide's setting does harm.
+func dropsIndexes(t *testing.T, migrate func(*shop)) {
+	t.Helper()
+	const index = "SELECT indexname FROM pg_indexes WHERE indexname = 'outbox_shards'"
+	s := newShop(t)
+	require.NotEmpty(t, s.column(index))
+	migrate(s)
+	require.Empty(t, s.column(index))
+}
+
+func (s *shop) requireWorking() {
+	s.t.Helper()
+	s.exec("INSERT INTO orders (id) VALUES (1); INSERT INTO outbox (payload) VALUES ('{}')")
+	s.publish()
+	require.Len(s.t, s.records(), 1)
+}
+
+func replaced(t *testing.T, text, old, with string) string {
+	t.Helper()
+	require.Contains(t, text, old)
+	return strings.Replace(text, old, with, 1)
+}
+
+// remove takes a setting out of the program's copy of a file.
+func (p program) remove(t *testing.T, file, setting string) {
+	t.Helper()
+	file = filepath.Join(p.dir, file)
+	write(t, file, replaced(t, read(t, file), setting, ""))
+}
+
+func TestAlembicKeepsTheOutbox(t *testing.T) {
+	needServers(t)
+	autogenerate := func(s *shop, example program) {
+		alembic := s.as("owner", example).with("-m", "alembic")
+		alembic.with("init", s.name).run(t)
+		write(t, filepath.Join(example.dir, s.name, "env.py"), read(t, filepath.Join(example.dir, "migrations/env.py")))
+		alembic.with("revision", "--autogenerate").run(t)
+		alembic.with("upgrade", "head").run(t)
+	}
+	keepsOutbox(t, func(s *shop) { autogenerate(s, python(t)) })
+
+	without := python(t)
+	without.remove(t, "migrations/env.py", ", include_object=include_object")
+	dropsIndexes(t, func(s *shop) { autogenerate(s, without) })
+}
+
+func TestDjangoKeepsTheOutbox(t *testing.T) {
+	needServers(t)
+	keepsOutbox(t, func(s *shop) {
+		django := s.as("owner", python(t)).withEnv("DJANGO_SETTINGS_MODULE=django_shop.settings").with("-m", "django")
+		django.with("makemigrations", "django_shop").run(t)
+		django.with("migrate").run(t)
+	})
+}
+
+func TestDrizzlePushKeepsTheOutbox(t *testing.T) {
+	needServers(t)
+	push := node(t).with("node_modules/.bin/drizzle-kit", "push")
+	keepsOutbox(t, func(s *shop) {
+		// It exits with 0 after an error.
+		require.Contains(t, s.as("owner", push).run(t), "Changes applied")
+		require.Contains(t, s.as("owner", push).run(t), "No changes detected")
+	})
+
+	push.remove(t, "schema.ts", block(t, "writing/sequence"))
+	running := newShop(t).as("owner", push).start(t)
+	require.NoError(t, running.wait())
+	require.Contains(t, running.stderr(), "cannot drop sequence outbox_id_seq")
+
+	push.remove(t, "drizzle.config.ts", lines(block(t, "writing/push"))[1])
+	dropsIndexes(t, func(s *shop) {
+		// Without the table it would ask whether orders is the outbox's new name.
+		s.execAs("owner", "CREATE TABLE orders (id bigint PRIMARY KEY, note text)")
+		s.as("owner", push).run(t)
+	})
+}
+
+func TestDrizzleGenerateKeepsTheOutbox(t *testing.T) {
+	needServers(t)
+	kit := node(t).with("node_modules/.bin/drizzle-kit")
+	kit.remove(t, "schema.ts", block(t, "writing/sequence"))
+	kit.remove(t, "drizzle.config.ts", lines(block(t, "writing/push"))[1])
+	keepsOutbox(t, func(s *shop) {
+		s.as("owner", kit).with("generate").run(t)
+		s.as("owner", kit).with("migrate").run(t)
+	})
+}
+
+func TestFlywayKeepsTheOutbox(t *testing.T) {
+	needServers(t)
+	flyway := java(t).with("shop.Migrate")
+	keepsOutbox(t, func(s *shop) { s.as("owner", flyway).run(t) })
+
+	flyway.remove(t, "flyway.conf", block(t, "writing/flyway"))
+	require.Contains(t, newShop(t).as("owner", flyway).fail(t), "non-empty schema")
+
+	// As a migration, the printed SQL needs no setting.
+	write(t, filepath.Join(flyway.dir, "src/main/resources/db/migration/V2__outbox.sql"), printed(t, block(t, tableBlock)))
+	s := emptyShop(t)
+	s.as("owner", flyway).run(t)
+	require.Equal(t, newShop(t).column(relayObjects), s.column(relayObjects))
+	s.requireWorking()
+}

@@ -1,0 +1,80 @@
+//go:build verify
+
+//verify:check upgrades/relays
+
+package integration
+
+import (
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/test/kit/relays"
+	"github.com/relayfleet/relayfleet/test/kit/releases"
+)
+
+// versionsWithJournal have written entries that later relays meet in a rollout, and meet theirs in
+// a rollback.
+var versionsWithJournal = map[string]string{
+	"with journal": releases.WithJournal, "with v1beta1": releases.WithV1beta1, "with spares": releases.WithSpares,
+}
+
+func TestDowngradeFromAndUpgradeToThisVersionTakeOverOpenEntries(t *testing.T) {
+	t.Parallel()
+	for name, commit := range versionsWithJournal {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			takeOverOpenEntriesBothWays(t, buildVersion(t, commit))
+		})
+	}
+}
+
+func takeOverOpenEntriesBothWays(t *testing.T, previous string) {
+	t.Helper()
+	for tables, printer := range map[string]string{"previous tables": previous, "current tables": binary} {
+		for direction, rollout := range map[string]struct{ from, to string }{"upgrade": {previous, binary}, "downgrade": {binary, previous}} {
+			for fate, at := range map[string]step{"answer lost": answerLost, "late request": requestOnItsWay} {
+				t.Run(tables+"/"+direction+"/"+fate, func(t *testing.T) {
+					t.Parallel()
+					f := newOnceFleet(t)
+					f.replaceTablesWithThoseOf(printer)
+					f.Binary = rollout.from
+					caught := f.catch(at, f.onAllShards())
+					require.True(t, f.becomesTrue("SELECT count(*) = 1 FROM relayfleet_journal WHERE entry IS NOT NULL", 0), "one entry is open")
+					f.Binary = rollout.to
+					f.killAndTakeOver(caught)
+				})
+				t.Run(tables+"/"+direction+"/"+fate+", shards spread", func(t *testing.T) {
+					t.Parallel()
+					f := newOnceFleet(t)
+					f.replaceTablesWithThoseOf(printer)
+					f.Binary = rollout.to
+					successors := f.startSuccessors()
+					f.Binary = rollout.from
+					f.killBeside(f.catchBeside(at, successors), successors)
+				})
+			}
+		}
+	}
+}
+
+// buildVersion returns the binary of a commit.
+func buildVersion(t *testing.T, commit string) string {
+	t.Helper()
+	needServers(t)
+	source := t.TempDir()
+	build := exec.CommandContext(t.Context(), "bash", "-ec", `git -C ../.. archive "$1" | tar -x -C "$2"; go -C "$2" build -buildvcs=false "$3" -o bin/relayfleet .`,
+		"build", commit, source, relays.WithoutManager)
+	output, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	return filepath.Join(source, "bin", "relayfleet")
+}
+
+// replaceTablesWithThoseOf leaves only what the program's schema print creates and grants.
+func (f *onceFleet) replaceTablesWithThoseOf(program string) {
+	f.t.Helper()
+	f.exec("DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO " + f.Role)
+	f.exec(f.runProgram(program, "schema", "print", "--preset", "Queue", "--table", "public.outbox", "--role", f.Role, "--delivery", "ExactlyOnce"))
+}

@@ -1,0 +1,89 @@
+//go:build verify
+
+//verify:check upgrades/relays
+
+package integration
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/test/kit/releases"
+)
+
+// settingsOfVersion2 are written out, because this version's structs would hide a renamed key. They
+// rely on that version's defaults: preset Queue and a protected destination.
+const settingsOfVersion2 = `version: 2
+fleet: {namespace: shop, name: %[1]s, uid: uid-of-%[1]s}
+table: {schema: public, name: outbox}
+topic: %[1]s
+delivery: ExactlyOnce
+database: {uriFile: %[2]s/uri, tls: {caFile: %[2]s/ca.crt}}
+kafka: {bootstrapServers: [%[3]q]}
+`
+
+func TestUpgradeFromV1beta1VersionNeedsNoDDL(t *testing.T) {
+	t.Parallel()
+	upgradeWithoutDDL(t, buildVersion(t, releases.WithV1beta1))
+}
+
+func TestUpgradeFromVersionWithSparesNeedsNoDDL(t *testing.T) {
+	t.Parallel()
+	upgradeWithoutDDL(t, buildVersion(t, releases.WithSpares))
+}
+
+// upgradeWithoutDDL lets this version and the previous program take turns on the tables that the
+// previous program has created.
+func upgradeWithoutDDL(t *testing.T, previous string) {
+	t.Helper()
+	f := &onceFleet{fleet: newProtectedFleet(t)}
+	f.replaceTablesWithThoseOf(previous)
+	settingsFor := func(topic string) string {
+		f.write(topic+".yaml", fmt.Sprintf(settingsOfVersion2, topic, f.Dir, broker.Addresses()[0]))
+		return filepath.Join(f.Dir, topic+".yaml")
+	}
+	original, copied := settingsFor(f.Name), settingsFor(f.Name+"-copy")
+	var published int64
+	serve := func(program string) {
+		f.Binary = program
+		r := f.startWith(original)
+		r.awaitRunning()
+		require.True(t, f.becomesTrue("SELECT count(*) > 0 FROM pg_locks WHERE locktype = 'advisory' AND classid = 1919249505 AND granted "+
+			"AND database = (SELECT oid FROM pg_database WHERE datname = current_database())", soon), "the relay waits for the trigger")
+		f.exec("INSERT INTO outbox (key, payload) VALUES ('k', '{}')")
+		require.True(t, f.becomesTrue("SELECT count(*) = 0 FROM outbox", soon))
+		require.NoError(t, r.Signal(syscall.SIGTERM))
+		require.Zero(t, r.awaitExit())
+		published++
+		require.Equal(t, published, f.recordsIn(f.Name))
+		require.Equal(t, "uid-of-"+f.Name+" "+f.Name, f.record())
+	}
+	requireCopyRefused := func(program string) {
+		output, err := exec.CommandContext(t.Context(), program, "relay", "--drain", "--listen=", "--metrics-listen=", "--config", copied).CombinedOutput()
+		require.Error(t, err)
+		require.Contains(t, string(output), problem.DestinationProtected)
+	}
+	check := func(program string) string {
+		return f.runProgram(program, "schema", "check", "--config", original)
+	}
+
+	serve(previous)
+	requireCopyRefused(binary)
+	require.NotRegexp(t, "(?m)^(warning|blocking)", check(binary))
+	serve(binary)
+
+	const trigger = "SELECT xmin::text FROM pg_trigger WHERE tgname = 'relayfleet_wake'"
+	var version string
+	require.NoError(t, f.Owner.QueryRow(t.Context(), trigger).Scan(&version))
+	f.runProgram(binary, "schema", "apply", "--config", original, "--uri-file", filepath.Join(f.Dir, "owner-uri"), "--role", f.Role)
+	require.True(t, f.becomesTrue("SELECT ("+trigger+") = '"+version+"'", 0), "replacing the trigger would block writers")
+	requireCopyRefused(previous)
+	require.NotRegexp(t, "(?m)^(warning|blocking)", check(previous))
+	serve(previous)
+}
