@@ -76,7 +76,7 @@ vulnerabilities: ## Run govulncheck; not part of CI, because its database change
 	@hack/vulnerabilities
 
 .PHONY: verify
-verify: ## Run the slow checks; AREAS="kind faults" picks some
+verify: ## Run the slow checks; AREAS="faults upgrades" picks some
 	@hack/verify $(AREAS)
 
 .PHONY: soak

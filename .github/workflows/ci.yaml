@@ -56,8 +56,8 @@ jobs:
         - {target: lint, script: hack/lint}
         - {target: test, script: hack/test}
         - {target: image, script: hack/image/build}
-        - {target: verify, script: hack/verify, areas: races}
-        - {target: verify, script: hack/verify, areas: macos}
+        - {target: verify, script: hack/verify, areas: safeguards_2/races}
+        - {target: verify, script: hack/verify, areas: release/macos}
     permissions:
       contents: read
     uses: ./.github/workflows/make.yaml

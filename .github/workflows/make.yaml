@@ -1,4 +1,4 @@
-# Runs one make target as root, for ci.yaml and nightly.yaml.
+# Runs one make target as root, for ci.yaml, nightly.yaml and weekly.yaml.
 name: make
 
 on:
@@ -21,6 +21,7 @@ jobs:
     - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
       with:
         persist-credentials: false
+        fetch-depth: 0 # The tests of upgrades build earlier commits.
     # This keeps Go's build cache and module cache. The jobs compile different things, so the script gives each its own key.
     - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
       with:

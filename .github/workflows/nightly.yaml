@@ -1,4 +1,4 @@
-# Runs the areas of hack/verify that guard the invariants or complete the suites, and take too long for each push.
+# Runs the areas of hack/verify that guard the invariants. weekly.yaml runs the others.
 name: nightly
 
 on:
@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        area: [mutations, round_trips, full_size, suites_in_full]
+        area: [publishing, exactly_once, order, faults, round_trips, operator, upgrades, safeguards_1]
     permissions:
       contents: read
     uses: ./.github/workflows/make.yaml

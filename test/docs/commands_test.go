@@ -2,6 +2,8 @@ package docs
 
 import (
 	"os/exec"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,13 +29,13 @@ func TestInlineMakeTargetsExist(t *testing.T) {
 
 func TestInlineVerifyAreasExist(t *testing.T) {
 	service.Need(t)
-	refusal, err := exec.CommandContext(t.Context(), "make", "-C", root, "verify", "AREAS=unknown").CombinedOutput()
-	require.Error(t, err)
-	areas := captures(`there are: ([a-z_ ]+)`, string(refusal))
-	require.Len(t, areas, 1, string(refusal))
+	list, err := exec.CommandContext(t.Context(), path.Join(root, "hack/verify"), "--list").Output()
+	require.NoError(t, err)
+	checks := string(list)
+	names := slices.Concat(strings.Fields(checks), captures(`(\w+)/`, checks), captures(`(\w+)_\d/`, checks))
 	for _, page := range pages(t) {
-		for _, named := range captures(`(?:hack/verify |AREAS="?)([a-z_ ]+)`, strings.Join(page.InlineCode(), "\n")) {
-			assert.Subset(t, strings.Fields(areas[0]), strings.Fields(named), page.Path)
+		for _, named := range captures(`(?:hack/verify |AREAS="?)([a-z0-9_/ ]+)`, strings.Join(page.InlineCode(), "\n")) {
+			assert.Subset(t, names, strings.Fields(named), page.Path)
 		}
 	}
 }

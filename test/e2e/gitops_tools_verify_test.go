@@ -106,7 +106,7 @@ func startProgram(t *testing.T, env []string, program string, args ...string) {
 func startFlux(t *testing.T) {
 	t.Helper()
 	folder := os.Getenv("FLUX")
-	require.NotEmpty(t, folder, "hack/verify gitops builds the controller")
+	require.NotEmpty(t, folder, "hack/verify ecosystem/gitops builds the controller")
 	defineKinds(t, "source.toolkit.fluxcd.io", "v1", "{status: {}}", map[string]string{
 		"GitRepository": "gitrepositories", "OCIRepository": "ocirepositories", "Bucket": "buckets", "ExternalArtifact": "externalartifacts",
 	})

@@ -1,4 +1,4 @@
-// The newest Kubernetes' API server, for `hack/verify newest_kubernetes`. This separate module keeps its
+// The newest Kubernetes' API server, for `hack/verify versions_2/kubernetes137`. This separate module keeps its
 // dependencies out of the product.
 module github.com/relayfleet/relayfleet/hack/tools/kubernetes
 

@@ -22,7 +22,7 @@ import (
 )
 
 // These tests cover transaction_timeout on a current server, and its stand-in under `hack/verify
-// oldest_postgres`.
+// versions`.
 
 const shortLease = 3 * time.Second
 

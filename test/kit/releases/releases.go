@@ -2,7 +2,7 @@
 // each constant is a commit. Tests, scripts and pages use these names, and never the hashes.
 //
 // To add a build, give it a constant here, record its public names in cmd/testdata, and add an
-// upgrade from it to the area "upgrade" of hack/verify.
+// upgrade from it to the area "upgrades" of hack/verify.
 package releases
 
 // The builds, oldest first. Each is named after what it has and the one before it lacks.
