@@ -70,6 +70,7 @@ operator/full_size() { in_full ./cmd/... ./controllers/...; }
 operator/fleets() {
 	local built=$CACHE/fleets own_network='unshare --net --pid --fork --kill-child --mount-proc' kubernetes
 	is_root || own_network+=' --map-root-user'
+	has ip || install_packages iproute2
 	kubernetes=$(hack/fetch kubernetes)
 	compile -C hack/tools/kwok build -o "$built/" tool
 	compile build -o "$built/relayfleet" .
@@ -188,7 +189,10 @@ manual/make_targets() {
 # The tests must catch each injected defect.
 safeguards_1/mutations() { go run ./hack/mutations; }
 
-safeguards_2/races() { CGO_ENABLED=1 go_test -p 2 -race ./relay/... ./controllers/... ./cmd/...; }
+safeguards_2/races() {
+	has gcc || install_packages gcc libc6-dev
+	CGO_ENABLED=1 go_test -p 2 -race ./relay/... ./controllers/... ./cmd/...
+}
 
 # Every fuzz target: 13 minutes for all together, plus compilation. Without a limit, making an interesting input smaller
 # may take a minute. Go before 1.27 can call the end of the time a failure (go.dev/issue/75804).
@@ -221,6 +225,7 @@ measurements/sizing() {
 # Every benchmark of the docs, shortened where it allows that. They fail on a lost event, never on speed.
 measurements/benchmarks() {
 	local name
+	has ss || install_packages iproute2
 	export BENCH_SECONDS=8 BENCH_EVENTS=150000
 	BENCH_PEERS=1 make bench
 	for name in history xmin retention order shards; do BENCH=$name make bench; done

@@ -18,6 +18,10 @@ jobs:
     permissions:
       contents: read
     steps:
+    # GitHub promises only 14 GB, and the slow checks compile Kubernetes' libraries in several versions and for several systems.
+    - name: Free disk space
+      if: inputs.target == 'verify'
+      run: sudo rm -rf /usr/local/lib/android /usr/local/.ghcup /usr/share/dotnet
     - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
       with:
         persist-credentials: false

@@ -46,6 +46,9 @@ jobs:
       id-token: write # keyless signatures
       attestations: write # provenance
     steps:
+    # GitHub promises only 14 GB, and Go's cache has to hold the builds for six platforms.
+    - name: Free disk space
+      run: sudo rm -rf /usr/local/lib/android /usr/local/.ghcup /usr/share/dotnet
     - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
       with:
         persist-credentials: false

@@ -9,6 +9,8 @@ download_services() { from_conda "$SERVICES" kubernetes-node=1.34.3 coredns=1.8.
 start_service() { in_node setsid -f "$SERVICES/bin/$1" "${@:2}" </dev/null &>"$STATE/log/$1"; }
 
 start_services() {
+	# Without this module, a reply from pod to pod crosses the bridge without getting its Service's address back.
+	[ -d /proc/sys/net/bridge ] || modprobe br_netfilter
 	# The API server calls webhooks through their Service, and the test's application on the host
 	# calls the database through its Service. Both routes go with the node.
 	in_node ip route add $SERVICE_RANGE dev pods

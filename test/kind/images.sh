@@ -13,14 +13,22 @@ download_image_parts() {
 	for module in . hack/licences; do GOMODCACHE=$WORK/modules GOFLAGS=-modcacherw go -C $module mod download; done
 }
 
+# The images get the host's own release of Debian or Ubuntu, whose libraries the packaged programs need.
 bootstrap_debian() {
-	local system=$WORK/debian mirror
-	mirror=$(apt-get indextargets --format '$(REPO_URI)' | sed -n 1p)
+	local system=$WORK/debian release mirror
+	release=$(. /etc/os-release && echo "$VERSION_CODENAME")
+	mirror=$(system_mirror "$release")
 	rm -rf "$system"
 	quietly unshare --mount debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,iptables,iproute2,socat,kmod,jq,procps \
-		"$(. /etc/os-release && echo "$VERSION_CODENAME")" "$system" "$mirror"
+		"$release" "$system" ${mirror:+"$mirror"}
 	tar -C "$system" --exclude ./var/cache/apt --exclude ./var/lib/apt --exclude=./usr/share/{doc,locale} -cf "$system.partial" .
 	mv "$system.partial" "$system.tar" && rm -rf "$system"
+}
+
+# system_mirror RELEASE skips the repositories of other vendors. It prints nothing if apt uses a list of mirrors, as on
+# GitHub's runners: debootstrap cannot read such a list, and has a default.
+system_mirror() {
+	apt-get indextargets --format '$(ORIGIN) $(REPO_URI)' "Release: $1" | awk '/^(Debian|Ubuntu) http/ && !found++ { print $2 }'
 }
 
 import_node_image() {
