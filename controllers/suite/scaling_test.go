@@ -63,6 +63,7 @@ func TestABrokerOutageHoldsTheSize(t *testing.T) {
 	got := f.get()
 	require.EqualValues(t, 1, *got.Status.Scaling.DesiredReplicas)
 	require.True(t, meta.IsStatusConditionTrue(got.Status.Conditions, v1alpha1.ConditionReady), "an outage is not unready")
+	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionFalse, "BrokerUnavailable")
 }
 
 func TestChangedMinReplicasAppliesAtOnce(t *testing.T) {

@@ -45,17 +45,3 @@ func TestReportedLimitsPreventScaleUp(t *testing.T) {
 	f.setReport(o, pod, backlogAge(90))
 	f.waitForDesired(2)
 }
-
-func TestScalingIsNotActiveInAnOutage(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	o := f.outbox(fastScaling)
-	f.create(o)
-	pod := f.pod(o, brokerProblem(problem.Unreachable))
-	f.startOperator()
-	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionFalse, string(scaling.BrokerUnavailable))
-	f.relays.set(pod.Status.PodIP+":8080", f.relays.unreachable)
-	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionUnknown, string(scaling.SampleUnavailable))
-	f.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionUnknown, conditions.ReasonNotReported)
-}

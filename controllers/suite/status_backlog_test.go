@@ -103,6 +103,8 @@ func TestUnreachableRelayKeepsBacklogAndSize(t *testing.T) {
 	require.Contains(t, c.Message, "scaling is paused, and status.backlog dates from "+since+", so the real ages may be higher")
 	require.Equal(t, "SampleUnavailable", got.Status.Scaling.Reason)
 	require.True(t, meta.IsStatusConditionTrue(got.Status.Conditions, v1alpha1.ConditionReady), "relays run all the same")
+	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionUnknown, "SampleUnavailable")
+	f.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionUnknown, conditions.ReasonNotReported)
 
 	// The status is stable, also across a restart.
 	f.markDeployed(4)
