@@ -58,8 +58,8 @@ faults/under_load() { in_full ./test/chaos; }
 faults/owner_cut_off() { slow_tests -parallel 6; }
 
 # CASES=Rows/refusal selects cases by name.
-round_trips/postgres15() { SUBTESTS=15/${CASES:-} slow_tests; }
-round_trips/postgres18() { SUBTESTS=18/${CASES:-} slow_tests; }
+round_trips/postgres15() { subtests=15/${CASES:-} slow_tests; }
+round_trips/postgres18() { subtests=18/${CASES:-} slow_tests; }
 
 load/bad_days() { RELAYFLEET_TEST_FULL=1 named_tests ./test/cost TestBadDays; }
 
@@ -202,7 +202,7 @@ safeguards_2/fuzz() {
 	((${#targets[@]})) || die "no fuzz target was found."
 	for target in "${targets[@]}"; do
 		say "${target##* } in ${target%/*}"
-		output=$(go test -vet=off -run '^$' -fuzz "^${target##* }\$" -fuzztime "$((780 / ${#targets[@]}))s" -fuzzminimizetime 100x \
+		output=$(go test -vet=off -tags verify -run '^$' -fuzz "^${target##* }\$" -fuzztime "$((780 / ${#targets[@]}))s" -fuzzminimizetime 100x \
 			"./${target%/*}" 2>&1 | tee >(cat >&2)) ||
 			{ grep -qx ' *context deadline exceeded' <<<"$output" && [[ $output != *"Failing input written"* ]]; } || return 1
 	done

@@ -35,16 +35,21 @@ func read(t *testing.T, file string) string {
 }
 
 var (
-	verifyTag    = regexp.MustCompile(`(?m)^//go:build .*\bverify\b`)
+	buildLine    = regexp.MustCompile(`(?m)^//go:build .*`)
 	checkLine    = regexp.MustCompile(`(?m)^//verify:check (.*)$`)
 	testFunction = regexp.MustCompile(`(?m)^func Test\w*\(.*testing\.T\)`)
 )
+
+// knownConstraints are those that a test file may have. "record" is for one that writes test data.
+var knownConstraints = []string{"", "!nomanager", "verify", "record"}
 
 func TestEverySlowTestBelongsToACheck(t *testing.T) {
 	checks := wordsOf(t, "hack/verify", "--list")
 	for _, file := range wordsOf(t, "find", ".", "-name", "*_test.go") {
 		code := read(t, file)
-		isSlow := verifyTag.MatchString(code)
+		constraint := strings.TrimPrefix(buildLine.FindString(code), "//go:build ")
+		assert.Contains(t, knownConstraints, constraint, "%s: nothing runs tests with this build constraint", file)
+		isSlow := constraint == "verify"
 		assert.Equal(t, isSlow, strings.HasSuffix(file, "_verify_test.go"), "%s: the tag verify and the suffix _verify_test.go go together", file)
 		lines := checkLine.FindAllStringSubmatch(code, -1)
 		assert.Equal(t, isSlow && testFunction.MatchString(code), len(lines) > 0, "%s: slow tests, and only they, need a line //verify:check", file)
@@ -62,6 +67,11 @@ func runsSlowTests(t *testing.T, check, folder string) bool {
 	const withCallees = `. hack/checks.sh; body=$(declare -f "$0") || exec echo slow_tests; echo "$body"; declare -f $body || true`
 	code := strings.Join(wordsOf(t, "bash", "-c", withCallees, check), " ")
 	return strings.Contains(code, "slow_tests") || strings.Contains(code, folder+"/run")
+}
+
+func TestEveryCheckWithAFunctionIsListed(t *testing.T) {
+	functions := wordsOf(t, "bash", "-c", ". hack/checks.sh; compgen -A function | grep /")
+	require.Subset(t, wordsOf(t, "hack/verify", "--list"), functions)
 }
 
 func TestWorkflowsRunEveryArea(t *testing.T) {

@@ -1,4 +1,4 @@
-// CloudNativePG's operator, for the verify area cloudnativepg. This separate module keeps its
+// CloudNativePG's operator, for `hack/verify ecosystem`. This separate module keeps its
 // dependencies out of the product.
 module github.com/relayfleet/relayfleet/hack/tools/cloudnativepg
 

@@ -1,4 +1,4 @@
-// Flux' kustomize-controller, for the verify area gitops. This separate module keeps its dependencies
+// Flux' kustomize-controller, for `hack/verify ecosystem`. This separate module keeps its dependencies
 // out of the product.
 module github.com/relayfleet/relayfleet/hack/tools/flux
 
