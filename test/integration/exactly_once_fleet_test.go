@@ -108,11 +108,17 @@ func (f *onceFleet) commitEvents(events []*onceEvent) []*onceEvent {
 	return events
 }
 
-// awaitDrained waits until each row is published, FAILED or blocked, and no entry is left.
+// awaitDrained waits until each row is published, FAILED or blocked, and no entry is left. A
+// restored dump also has records under the former oid of the outbox, which no relay changes.
 func (f *onceFleet) awaitDrained() {
 	f.t.Helper()
-	require.True(f.t, f.becomesTrue(`SELECT NOT EXISTS (SELECT FROM relayfleet_journal WHERE entry IS NOT NULL) AND NOT EXISTS (
-		SELECT FROM outbox WHERE sent_at IS NULL AND failed_at IS NULL AND next_attempt_at IS DISTINCT FROM 'infinity')`, 2*soon), "the outbox is not drained")
+	if f.becomesTrue(`SELECT NOT EXISTS (SELECT FROM relayfleet_journal WHERE outbox = 'outbox'::regclass AND entry IS NOT NULL) AND NOT EXISTS (
+		SELECT FROM outbox WHERE sent_at IS NULL AND failed_at IS NULL AND next_attempt_at IS DISTINCT FROM 'infinity')`, 2*soon) {
+		return
+	}
+	var entries int
+	require.NoError(f.t, f.Owner.QueryRow(f.t.Context(), "SELECT count(entry) FROM relayfleet_journal").Scan(&entries))
+	f.t.Fatalf("the outbox is not drained: it has %d rows, and the journal %d entries", f.count("true"), entries)
 }
 
 // publishMore commits newer events of all keys, and waits for them.
