@@ -92,10 +92,13 @@ cluster/faults() {
 # The demo on kind and both Dockerfiles, in a Docker engine of their own.
 cluster/kind() { test/kind/run; }
 
-# on_postgres VERSION runs the tests of every store, and the faults under load. pg_repack needs the system's version.
+# on_postgres VERSION runs the tests of every store, and the faults under load.
 on_postgres() {
+	local impossible=PgRepack # It needs the system's version.
+	# conda-forge builds versions before 17 without ICU, so that they have no such collation.
+	if (($1 < 17)) && [ ! -x "/usr/lib/postgresql/$1/bin/postgres" ]; then impossible+='|CaseInsensitiveCollation'; fi
 	export RELAYFLEET_TEST_POSTGRES=$1
-	go_test -p 2 -tags verify -skip PgRepack ./relay/postgres ./relay/outbox/... ./relay/schema/...
+	go_test -p 2 -tags verify -skip "$impossible" ./relay/postgres ./relay/outbox/... ./relay/schema/...
 	slow_tests
 }
 
