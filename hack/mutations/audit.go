@@ -17,6 +17,11 @@ var auditMutations = []mutation{
 		test{audit, "TestProgressCountsAsPublishing"},
 	},
 	{
+		"a probe that overlooks the published rows that a trigger keeps",
+		overlay.Change{File: shards + "/audit.go", Old: `snapshot.OldestRows = kept`},
+		test{shards, "TestOwnerAndOtherRelaysSeeAPublishedRowThatATriggerKeeps"},
+	},
+	{
 		"a probe that never returns to the beginning",
 		overlay.Change{File: shards + "/audit.go", Old: `p.store.lowRowSearches.Load() == p.searches`, New: `false`},
 		test{shards, "TestConformance/plain table/a probe sees a row below the positions of claims"},

@@ -2,6 +2,7 @@ package shards
 
 import (
 	"context"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -40,6 +41,7 @@ func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 	}
 	session := p.store.watchingSession()
 	var found []shardHeads
+	var kept []event.OldestRow
 	snapshot, err := p.prober.Look(ctx, func(tx *pgx.Batch, stmts *sqlstore.Statements, _ bool) {
 		args, stmt := tableArgs(session.viewAndSkip()), stmts.Get("audit_heads")
 		args["max_passed"] = maxPendingRemoval + 1
@@ -47,6 +49,7 @@ func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 			found, err = pgx.CollectRows(result, pgx.RowToStructByName[shardHeads])
 			return err
 		})
+		queueKeptRows(tx, stmts, session, &kept)
 	})
 	if session.owner != nil {
 		snapshot.LacksShardsFor = session.owner.LacksShardsFor()
@@ -54,6 +57,7 @@ func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 	if !snapshot.HasOldestRows {
 		return snapshot, err
 	}
+	snapshot.OldestRows = kept
 	for _, s := range found {
 		if s.Queued != nil {
 			snapshot.OldestRows = append(snapshot.OldestRows, event.OldestRow{Shard: s.Shard, Number: *s.Queued})
@@ -68,6 +72,28 @@ func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 		}
 	}
 	return snapshot, nil
+}
+
+// queueKeptRows looks at the first row of each shard that the relay has published and could not
+// remove. Other relays see such a row as the head of its shard, and all verdicts must agree.
+func queueKeptRows(tx *pgx.Batch, stmts *sqlstore.Statements, session *session, kept *[]event.OldestRow) {
+	if session.planner == nil {
+		return
+	}
+	var shards, numbers []int64
+	for _, r := range session.planner.pendingRows() {
+		if shard := shardOf(r.keyHash); !slices.Contains(shards, shard) {
+			shards, numbers = append(shards, shard), append(numbers, r.number)
+		}
+	}
+	if len(shards) == 0 {
+		return
+	}
+	stmt := stmts.Get("audit_pending")
+	tx.Queue(stmt.SQL, stmt.Args(pgx.NamedArgs{"shards": shards, "numbers": numbers})...).Query(func(result pgx.Rows) (err error) {
+		*kept, err = pgx.CollectRows(result, pgx.RowToStructByNameLax[event.OldestRow])
+		return err
+	})
 }
 
 // updatePositions runs the survey. It also calls FindLowRows if the background job has not done so

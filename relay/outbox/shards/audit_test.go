@@ -78,6 +78,22 @@ func TestProbePassesTheRowsThatStayBehindALockedOne(t *testing.T) {
 	require.Len(t, look(t, probe).OldestRows, 1, "another key of the shard")
 }
 
+func TestOwnerAndOtherRelaysSeeAPublishedRowThatATriggerKeeps(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	r := q.idleRelay()
+	release := q.keepRow("a1")
+	q.Insert("a1 a2 b1")
+	require.Equal(t, "a1 a2 b1", r.Drain())
+	probe := r.store.NewProbe()
+	seen := look(t, probe).OldestRows
+	require.Len(t, seen, 1)
+	require.Equal(t, seen, look(t, q.relay().store.NewProbe()).OldestRows)
+	release()
+	r.follow(t)
+	require.Empty(t, look(t, probe).OldestRows)
+}
+
 func TestProbesDoNotReadDeadRowsOfAHeldSnapshotAgain(t *testing.T) {
 	q := newMeasuredQueue(t)
 	r := q.relay()

@@ -1300,6 +1300,32 @@ LEFT JOIN LATERAL (
 ) AS d ON true
 WHERE age('3'::xid) IS NOT NULL;
 
+-- Returns those of the given published rows that are still queued although no transaction locks
+-- them, so that a trigger, a rule or a policy keeps them. It follows audit_heads.sql, which does
+-- not see such rows because the positions have passed them.
+/* relayfleet:audit_pending */
+SELECT s.shard, s.number
+FROM unnest(@shards::int8[], @numbers::int8[]) AS s (shard, number)
+CROSS JOIN LATERAL (
+    SELECT o.xmax, o.tableoid
+    FROM ONLY "public"."outbox" AS o
+    WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+      AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.number)
+      AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.number)
+    ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1) AS o
+WHERE NOT (NOT o.xmax = '0' AND EXISTS (
+              SELECT FROM (
+                  SELECT o.xmax AS xid
+                  UNION ALL
+                  SELECT m.xid FROM pg_class AS c, pg_get_multixact_members(
+                      CASE WHEN mxid_age(o.xmax) BETWEEN 1 AND mxid_age(c.relminmxid) THEN o.xmax END) AS m
+                  WHERE c.oid = o.tableoid
+              ) AS locker, pg_snapshot_xmax(pg_current_snapshot()) AS newest
+              WHERE CASE WHEN age(locker.xid) <= 0 THEN false
+                         WHEN age(locker.xid) <= age(newest::xid) THEN true
+                         WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
+                         THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END));
+
 -- Part of the audit of progress: whether row security may hide rows from the role,
 -- and which shards have no owner. It does not read pg_locks: the locks that it tries end with the
 -- transaction.
