@@ -2,7 +2,6 @@ package shards
 
 import (
 	"context"
-	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -74,20 +73,24 @@ func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 	return snapshot, nil
 }
 
-// queueKeptRows looks at the first row of each shard that the relay has published and could not
+// queueKeptRows looks at the first row of each key that the relay has published and could not
 // remove. Other relays see such a row as the head of its shard, and all verdicts must agree.
 func queueKeptRows(tx *pgx.Batch, stmts *sqlstore.Statements, session *session, kept *[]event.OldestRow) {
 	if session.planner == nil {
 		return
 	}
-	var shards, numbers []int64
+	firsts := map[int64]int64{}
 	for _, r := range session.planner.pendingRows() {
-		if shard := shardOf(r.keyHash); !slices.Contains(shards, shard) {
-			shards, numbers = append(shards, shard), append(numbers, r.number)
+		if first, has := firsts[r.keyHash]; !has || r.number < first {
+			firsts[r.keyHash] = r.number
 		}
 	}
-	if len(shards) == 0 {
+	if len(firsts) == 0 {
 		return
+	}
+	var shards, numbers []int64
+	for key, number := range firsts {
+		shards, numbers = append(shards, shardOf(key)), append(numbers, number)
 	}
 	stmt := stmts.Get("audit_pending")
 	tx.Queue(stmt.SQL, stmt.Args(pgx.NamedArgs{"shards": shards, "numbers": numbers})...).Query(func(result pgx.Rows) (err error) {

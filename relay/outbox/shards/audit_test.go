@@ -94,6 +94,18 @@ func TestOwnerAndOtherRelaysSeeAPublishedRowThatATriggerKeeps(t *testing.T) {
 	require.Empty(t, look(t, probe).OldestRows)
 }
 
+func TestLockedRowHidesNoKeptRowOfItsShard(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.keepRow("n1")
+	q.Insert("a1")
+	q.insertNeighbour("n1")
+	q.Lock("a1")
+	require.Equal(t, "a1 n1", r.Drain())
+	require.Len(t, look(t, r.store.NewProbe()).OldestRows, 1)
+}
+
 func TestProbesDoNotReadDeadRowsOfAHeldSnapshotAgain(t *testing.T) {
 	q := newMeasuredQueue(t)
 	r := q.relay()

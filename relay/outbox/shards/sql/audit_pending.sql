@@ -1,8 +1,8 @@
--- Returns those of the given published rows that are still queued although no transaction locks
--- them, so that a trigger, a rule or a policy keeps them. It follows audit_heads.sql, which does
--- not see such rows because the positions have passed them.
+-- Finds, for each shard, the first of the given published rows that is still queued although no
+-- transaction locks it. A trigger, a rule or a policy keeps such a row. The statement follows
+-- audit_heads.sql, which passes the rows that this relay has published.
 /* relayfleet:audit_pending */
-SELECT s.shard, s.number
+SELECT s.shard, min(s.number) AS number
 FROM unnest(@shards::int8[], @numbers::int8[]) AS s (shard, number)
 CROSS JOIN LATERAL (
     SELECT o.xmax, o.tableoid
@@ -11,4 +11,5 @@ CROSS JOIN LATERAL (
       AND ({{.Shard}}, o.{{.Order}}) >= (s.shard, s.number)
       AND ({{.Shard}}, o.{{.Order}}) <= (s.shard, s.number)
     ORDER BY {{.Shard}}, o.{{.Order}} LIMIT 1) AS o
-WHERE NOT {{template "isLocked" .}};
+WHERE NOT {{template "isLocked" .}}
+GROUP BY s.shard;

@@ -1300,11 +1300,11 @@ LEFT JOIN LATERAL (
 ) AS d ON true
 WHERE age('3'::xid) IS NOT NULL;
 
--- Returns those of the given published rows that are still queued although no transaction locks
--- them, so that a trigger, a rule or a policy keeps them. It follows audit_heads.sql, which does
--- not see such rows because the positions have passed them.
+-- Finds, for each shard, the first of the given published rows that is still queued although no
+-- transaction locks it. A trigger, a rule or a policy keeps such a row. The statement follows
+-- audit_heads.sql, which passes the rows that this relay has published.
 /* relayfleet:audit_pending */
-SELECT s.shard, s.number
+SELECT s.shard, min(s.number) AS number
 FROM unnest(@shards::int8[], @numbers::int8[]) AS s (shard, number)
 CROSS JOIN LATERAL (
     SELECT o.xmax, o.tableoid
@@ -1324,7 +1324,8 @@ WHERE NOT (NOT o.xmax = '0' AND EXISTS (
               WHERE CASE WHEN age(locker.xid) <= 0 THEN false
                          WHEN age(locker.xid) <= age(newest::xid) THEN true
                          WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
-                         THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END));
+                         THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END))
+GROUP BY s.shard;
 
 -- Part of the audit of progress: whether row security may hide rows from the role,
 -- and which shards have no owner. It does not read pg_locks: the locks that it tries end with the
