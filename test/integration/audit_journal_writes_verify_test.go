@@ -15,7 +15,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// The trigger refuses only an entry of some size, so the trial write of the health check passes.
+// The trigger lets the trial write of the health check pass, but no real entry, whose cluster id
+// and topic id alone are longer. A small batch that passed would rightly count as a recovery.
 func TestAuditedRelayNamesAFailingJournalWriteSteadily(t *testing.T) {
 	t.Parallel()
 	for condition, details := range map[string][]string{"disk_full": {problem.DetailDiskFull}, "io_error": nil} {
@@ -25,7 +26,7 @@ func TestAuditedRelayNamesAFailingJournalWriteSteadily(t *testing.T) {
 			r := f.start()
 			f.publishMore()
 			f.exec(`CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE ` + condition + `; END $$;
-				CREATE TRIGGER refuse BEFORE UPDATE ON relayfleet_journal FOR EACH ROW WHEN (length(NEW.entry) > 100) EXECUTE FUNCTION refuse()`)
+				CREATE TRIGGER refuse BEFORE UPDATE ON relayfleet_journal FOR EACH ROW WHEN (length(NEW.entry) > 30) EXECUTE FUNCTION refuse()`)
 			f.commitEvents(f.onAllShards())
 
 			r.await("a failure that lasts", func(c report.Report) bool {
