@@ -222,7 +222,8 @@ var (
 		Dependency: Schema, Severity: Warning,
 		Message: "a trigger, rule or policy may keep published rows from being deleted",
 		Meaning: "A trigger, rule or policy may prevent rows from being deleted, in which case they are marked as sent and kept. " +
-			"The same happens when a DELETE trigger fails, but that produces no finding.",
+			"The same happens when a DELETE trigger fails, but that produces no finding. " +
+			"A row that can be neither deleted nor marked turns [Publishing](conditions.md#publishing) False.",
 	})
 	DeleteDenied = define("DeleteDenied", Row{
 		Dependency: Schema, Severity: Warning,
