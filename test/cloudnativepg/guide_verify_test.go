@@ -100,12 +100,20 @@ func (g guide) sql(query string) string {
 	return g.run(fmt.Sprintf("kubectl -n shop exec service/orders-db-rw -c postgres -- psql app -Atc %q", query))
 }
 
-// step returns a command of the guide, and a pattern for the output that the guide shows, if any.
+// stepsWithoutOutput only have to succeed, because the guide does not show what they print.
+var stepsWithoutOutput = []string{"insert", "failover"}
+
+// step returns a command of the guide, and a pattern for the output that the guide shows. An empty
+// pattern matches any output, so only stepsWithoutOutput may have one.
 func (g guide) step(name string) (script, pattern string) {
 	g.t.Helper()
 	script = g.blocks["cloudnativepg/"+name].Code
 	require.NotEmpty(g.t, script, "the guide has no block %s", name)
-	return script, g.blocks["cloudnativepg/"+name+"-output"].OutputPattern()
+	pattern = g.blocks["cloudnativepg/"+name+"-output"].OutputPattern()
+	if !slices.Contains(stepsWithoutOutput, name) {
+		require.NotEmpty(g.t, pattern, "the guide has no block %s-output", name)
+	}
+	return script, pattern
 }
 
 func (g guide) follow(name string) {
