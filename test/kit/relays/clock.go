@@ -65,23 +65,14 @@ func stepped() (seconds int64) {
 }
 `
 
-// withoutManager stands in for the manager's command, which would bring all of Kubernetes.
-const withoutManager = `package cmd
-
-import "github.com/spf13/cobra"
-
-func newManager() *cobra.Command { return &cobra.Command{Use: "manager"} }
-`
-
 // BuildWithClock builds relays with an adjustable wall clock; the monotonic clock is unchanged. It
 // recompiles package time and all its dependents, which takes minutes without a build cache.
 func BuildWithClock(ctx context.Context, dir string) (path string, err error) {
-	found, err := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", "time", "github.com/relayfleet/relayfleet/cmd").Output()
+	found, err := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", "time").Output()
 	if err != nil {
 		return "", fmt.Errorf("find the code of the clock: %w", err)
 	}
-	folders := strings.Fields(string(found))
-	original, manager := filepath.Join(folders[0], "time.go"), filepath.Join(folders[1], "manager.go")
+	original, patched := filepath.Join(strings.TrimSpace(string(found)), "time.go"), filepath.Join(dir, "time.go")
 	code, err := os.ReadFile(original)
 	if err != nil {
 		return "", err
@@ -91,14 +82,10 @@ func BuildWithClock(ctx context.Context, dir string) (path string, err error) {
 		return "", errors.New("cannot patch time.Now: its source has changed")
 	}
 	changed = strings.Replace(changed, "import (\n", "import (\n\t\"syscall\"\n", 1) + stepped
-	replace := map[string]string{}
-	for file, content := range map[string]string{original: changed, manager: withoutManager} {
-		replace[file] = filepath.Join(dir, filepath.Base(file))
-		if err := os.WriteFile(replace[file], []byte(content), 0o600); err != nil {
-			return "", err
-		}
+	if err := os.WriteFile(patched, []byte(changed), 0o600); err != nil {
+		return "", err
 	}
-	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{original: patched}})
 	if err != nil {
 		return "", err
 	}
@@ -106,5 +93,5 @@ func BuildWithClock(ctx context.Context, dir string) (path string, err error) {
 	if err := os.WriteFile(list, overlay, 0o600); err != nil {
 		return "", err
 	}
-	return Build(ctx, dir, "-overlay", list)
+	return Build(ctx, dir, WithoutManager, "-overlay", list)
 }
