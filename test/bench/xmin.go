@@ -62,7 +62,7 @@ func (b *bench) windows(ctx context.Context, s *services, t *timings) error {
 	if _, err := tx.Exec(ctx, "SELECT FROM outbox LIMIT 1"); err != nil {
 		return err
 	}
-	for held := window; held <= b.latencyFor(); held += window {
+	for held := window; held <= max(b.latencyFor(), window); held += window {
 		if err := b.window(ctx, t, fmt.Sprintf("xmin held, to %.0f s", held.Seconds())); err != nil {
 			return err
 		}
