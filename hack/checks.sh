@@ -234,6 +234,7 @@ measurements/benchmarks() {
 	for name in history xmin retention order shards; do BENCH=$name make bench; done
 	export BENCH_RUNS=1
 	BENCH=everyday BENCH_SECONDS=2 make bench
+	BENCH=batches BENCH_EVENTS=40000 make bench
 	BENCH=scaling make bench
 	make build
 	BENCH=pair BENCH_OTHER=$ROOT/bin/relayfleet make bench
