@@ -13,6 +13,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/load"
@@ -99,7 +101,7 @@ spec:
 		checkBrokerOutage(t, checker)
 	}
 	require.Equal(t, pods, relayPods(t), "the same pod, never restarted")
-	checkOrderingChange(t, checker)
+	checkOrderingChange(t, pool, checker)
 	if effort.Full() {
 		checkRestore(t, checker)
 		checkOutboxReplay(t, pool)
@@ -143,8 +145,14 @@ spec:
 
 // checkOrderingChange changes the ordering under load. New relays cannot claim while old ones run,
 // and the Deployment keeps the old ones until a new one is ready. This must not deadlock.
-func checkOrderingChange(t *testing.T, checker load.Checker) {
+func checkOrderingChange(t *testing.T, pool *pgxpool.Pool, checker load.Checker) {
 	t.Helper()
+	// The indexes come first, as in the guide. Without them, a claim scans the table for each key.
+	order := sqlstore.Order{ByKey: true, Halt: true}
+	for _, index := range rows.OrderIndexes(checker.Tables.Outbox(), checker.Tables.Preset().Mapping(), order) {
+		_, err := pool.Exec(t.Context(), index.Create)
+		require.NoError(t, err)
+	}
 	before := relayPods(t)
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan struct{})

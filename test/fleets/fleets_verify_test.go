@@ -86,7 +86,7 @@ func sizes(t *testing.T) []int {
 	return list
 }
 
-// window is how long writes are counted. It must include a status heartbeat of every object.
+// window is how long writes are counted.
 func window(t *testing.T) time.Duration {
 	t.Helper()
 	d, err := time.ParseDuration(cmp.Or(os.Getenv("FLEETS_WINDOW"), "2m"))
