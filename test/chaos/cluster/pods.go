@@ -60,7 +60,8 @@ func processes(p corev1.Pod) ([]int, error) {
 		}
 		folder := filepath.Dir(group)
 		name, err := os.ReadFile(filepath.Join(folder, "comm"))
-		if err != nil || strings.TrimSpace(string(name)) != "relayfleet" {
+		// The operator's process is relayfleet-manager, cut to 15 characters.
+		if err != nil || !strings.HasPrefix(string(name), "relayfleet") {
 			continue
 		}
 		pid, err := strconv.Atoi(filepath.Base(folder))
