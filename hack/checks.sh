@@ -132,7 +132,8 @@ versions_2/kafka36() {
 
 # The operator, the chart and real pods on the oldest Kubernetes. This replaces the checkout's cluster.
 versions_2/kubernetes133() {
-	export RELAYFLEET_TEST_KUBERNETES=1.33.4 CLUSTER=node KUBEBUILDER_ASSETS=
+	export RELAYFLEET_TEST_KUBERNETES=1.33.4 CLUSTER=node
+	unset KUBEBUILDER_ASSETS # envtest would prefer it, even when it is empty.
 	go_test -tags verify ./controllers/suite ./test/chart
 	make cluster-down
 	go_test ./test/e2e
