@@ -7,6 +7,7 @@ package publish_test
 import (
 	"errors"
 	"fmt"
+	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -76,7 +77,11 @@ func realSizeMessage(t *testing.T, c *kafka.Cluster, a sarama.ClusterAdmin) {
 // Broker and test share a clock, so a proxy lets the timestamps grow old.
 func realTimestampMessage(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
-	createTopic(t, c, admin.Topic{Name: "punctual", Partitions: 1, Config: map[string]string{"message.timestamp.before.max.ms": "1"}})
+	maxAge := "message.timestamp.before.max.ms" // This setting exists since Kafka 3.6.
+	if strings.HasPrefix(os.Getenv(kafka.VersionVariable), "3.") {
+		maxAge = "message.timestamp.difference.max.ms"
+	}
+	createTopic(t, c, admin.Topic{Name: "punctual", Partitions: 1, Config: map[string]string{maxAge: "1"}})
 	proxy := testnet.NewKafkaProxy(t, c.Addresses()[0])
 	proxy.OnProduce(func(_ testnet.KafkaRequest, forward func() ([]byte, error)) ([]byte, error) {
 		time.Sleep(20 * time.Millisecond)
