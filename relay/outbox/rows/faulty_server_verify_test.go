@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -162,9 +163,9 @@ func TestStoreSurvivesCorruptServerMessages(t *testing.T) {
 			require.Positive(t, failed)
 			proxy.OnResponse(nil)
 			proxy.CloseConnections()
-			require.Eventually(t, func() bool {
+			require.EventuallyWithT(t, func(c *assert.CollectT) {
 				_, err := store.Backlog(t.Context())
-				return err == nil
+				assert.NoError(c, err)
 			}, time.Minute, 10*time.Millisecond)
 		})
 	}
