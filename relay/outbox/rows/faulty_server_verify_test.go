@@ -23,6 +23,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
@@ -163,6 +164,12 @@ func TestStoreSurvivesCorruptServerMessages(t *testing.T) {
 			require.Positive(t, failed)
 			proxy.OnResponse(nil)
 			proxy.CloseConnections()
+			// A corrupt process id looks like a pooler that shares its backends, and I11 demands that the
+			// store then refuses this URI for good.
+			if _, err := store.Backlog(t.Context()); err != nil && postgres.Classify(err).Code == problem.PoolingMismatch {
+				t.Log("changing the URI after:", err)
+				d.WriteURI(t, proxy.URI(d.URI(d.Role))+"?connect_timeout=10")
+			}
 			require.EventuallyWithT(t, func(c *assert.CollectT) {
 				_, err := store.Backlog(t.Context())
 				assert.NoError(c, err)
