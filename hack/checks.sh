@@ -24,7 +24,7 @@ CHECKS=(
 )
 
 # These compile the programs as a release does, or choose their own flags.
-WITHOUT_TEST_FLAGS=(operator/fleets cluster/kind ecosystem/addons ecosystem/cloudnativepg release/snapshot)
+WITHOUT_TEST_FLAGS=(operator/fleets cluster/kind ecosystem/addons ecosystem/cloudnativepg safeguards_1/mutations release/{snapshot,macos})
 
 need_npm() { has npm || install_packages npm; }
 need_jdk() { has javac || install_packages default-jdk-headless; }
@@ -72,7 +72,7 @@ operator/fleets() {
 	is_root || own_network+=' --map-root-user'
 	has ip || install_packages iproute2
 	kubernetes=$(hack/fetch kubernetes)
-	compile -C hack/tools/kwok build -o "$built/" tool
+	(use_test_flags && compile -C hack/tools/kwok build -o "$built/" tool)
 	compile build -o "$built/relayfleet" .
 	export KUBEBUILDER_ASSETS=$kubernetes KUBE_CONTROLLER_MANAGER=$kubernetes/kube-controller-manager KWOK=$built/kwok RELAYFLEET=$built/relayfleet
 	slow_tests -exec "$own_network sh -c 'ip link set lo up && exec \"\$0\" \"\$@\"'"
@@ -190,8 +190,11 @@ manual/make_targets() {
 	E2E=0 hack/test -v -run '^TestLinksResolve$' | grep -e '^--- PASS: TestLinksResolve ('
 }
 
-# The tests must catch each injected defect.
-safeguards_1/mutations() { go run ./hack/mutations; }
+# The tests must catch each injected defect. Most of the time goes into compiling our packages again for each.
+safeguards_1/mutations() {
+	compile_quickly k8s.io/... sigs.k8s.io/... github.com/relayfleet/...
+	go run ./hack/mutations
+}
 
 safeguards_2/races() {
 	has gcc || install_packages gcc libc6-dev
@@ -215,6 +218,7 @@ safeguards_2/fuzz() {
 # Every module, with its tests, is compiled and vetted for macOS.
 release/macos() {
 	local module
+	compile_quickly all
 	for module in . hack/prometheus hack/licences; do GOOS=darwin GOARCH=arm64 compile -C $module vet -tags verify ./...; done
 }
 
