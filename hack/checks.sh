@@ -73,7 +73,7 @@ operator/fleets() {
 	has ip || install_packages iproute2
 	kubernetes=$(hack/fetch kubernetes)
 	(use_test_flags && compile -C hack/tools/kwok build -o "$built/" tool)
-	compile build -o "$built/relayfleet" .
+	compile build -trimpath -gcflags=all=-dwarf=false -ldflags '-s -w' -o "$built/relayfleet" .
 	export KUBEBUILDER_ASSETS=$kubernetes KUBE_CONTROLLER_MANAGER=$kubernetes/kube-controller-manager KWOK=$built/kwok RELAYFLEET=$built/relayfleet
 	slow_tests -exec "$own_network sh -c 'ip link set lo up && exec \"\$0\" \"\$@\"'"
 }
