@@ -110,11 +110,14 @@ versions_1/postgres19() {
 	on_postgres 19
 }
 
-# on_kafka VERSION runs the publisher's tests, and exactly-once delivery with relays that are killed. It allows skips,
-# because KRaft has no SCRAM users before 3.5.
+# on_kafka VERSION runs the publisher's tests, and exactly-once delivery with relays that are killed.
 on_kafka() {
 	export RELAYFLEET_TEST_KAFKA=$1
-	RELAYFLEET_TEST_FULL=1 go test -vet=off -count 1 -timeout 30m -tags verify -v -skip TestFailover ./relay/publish
+	if [[ $1 = 3.3.* ]]; then # Some logins are skipped, because KRaft has no SCRAM users before 3.5.
+		RELAYFLEET_TEST_FULL=1 go test -vet=off -count 1 -timeout 30m -tags verify -v -skip TestFailover ./relay/publish
+	else
+		in_full -tags verify -skip TestFailover ./relay/publish
+	fi
 	named_tests ./test/debezium TestMessagesMatchDebezium
 	named_tests ./test/integration "$(echo TestExactlyOnce{When,WithAKill,WithAdded,Beside,CountsAnEntryOfATopic,CountsARepeatThatALowered})"
 }

@@ -1,5 +1,6 @@
 // Command noskips reads the output of `go test -json`, prints what go test would have printed, and
 // fails if a test was skipped. Its arguments are the flags of go test, of which it heeds only -v.
+// With -require-tests, it also fails if no test ran.
 package main
 
 import (
@@ -14,7 +15,7 @@ import (
 )
 
 func main() {
-	if err := run(os.Stdin, os.Stdout, slices.Contains(os.Args[1:], "-v")); err != nil {
+	if err := run(os.Stdin, os.Stdout, os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
 		os.Exit(1)
 	}
@@ -31,15 +32,17 @@ type printer struct {
 	skipped []string
 }
 
-func run(in io.Reader, out io.Writer, isVerbose bool) error {
-	p := printer{out: out, isVerbose: isVerbose, held: map[string][]event{}}
+func run(in io.Reader, out io.Writer, args []string) error {
+	p := printer{out: out, isVerbose: slices.Contains(args, "-v"), held: map[string][]event{}}
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, 16<<20)
+	anyRan := false
 	for lines.Scan() {
 		var e event
 		if json.Unmarshal(lines.Bytes(), &e) != nil {
 			e = event{Output: lines.Text() + "\n"}
 		}
+		anyRan = anyRan || e.Action == "run"
 		p.handle(e)
 	}
 	if err := lines.Err(); err != nil {
@@ -47,6 +50,9 @@ func run(in io.Reader, out io.Writer, isVerbose bool) error {
 	}
 	if len(p.skipped) > 0 {
 		return errors.New("no test may be skipped, but these were:\n  " + strings.Join(p.skipped, "\n  "))
+	}
+	if !anyRan && slices.Contains(args, "-require-tests") {
+		return errors.New("no test ran")
 	}
 	return nil
 }

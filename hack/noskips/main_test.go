@@ -25,26 +25,31 @@ func TestSkipsFailAndFailuresStayVisible(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module sample\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "sample_test.go"), []byte(sample), 0o600))
-	filter := func(tests string, isVerbose bool) (string, error) {
+	filter := func(tests string, args ...string) (string, error) {
 		events, _ := exec.CommandContext(t.Context(), "go", "-C", dir, "test", "-vet=off", "-json", "-run", tests).Output() // Some fail.
 		var out strings.Builder
-		err := run(bytes.NewReader(events), &out, isVerbose)
+		err := run(bytes.NewReader(events), &out, args)
 		return out.String(), err
 	}
 
-	out, err := filter("Passes", false)
+	out, err := filter("Passes", "-require-tests")
 	require.NoError(t, err)
 	require.Regexp(t, `^ok\s+sample\s+\S+\n$`, out)
 
-	out, err = filter("Passes|Skips", true)
+	_, err = filter("Nothing")
+	require.NoError(t, err)
+	_, err = filter("Nothing", "-require-tests")
+	require.EqualError(t, err, "no test ran")
+
+	out, err = filter("Passes|Skips", "-v")
 	require.ErrorContains(t, err, "sample TestSkips/part")
 	require.Contains(t, out, "chatter")
 
-	out, err = filter("Passes|Skips", false)
+	out, err = filter("Passes|Skips")
 	require.ErrorContains(t, err, "sample TestSkips/part")
 	require.Contains(t, out, "the reason")
 
-	out, _ = filter("Passes|Fails|Exits", false) // The status of go test reports the failure.
+	out, _ = filter("Passes|Fails|Exits") // The status of go test reports the failure.
 	require.Contains(t, out, "the cause")
 	require.Contains(t, out, "last words")
 	require.NotContains(t, out, "chatter")
