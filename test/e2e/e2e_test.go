@@ -43,7 +43,7 @@ func start(ctx context.Context) (err error) {
 		return err
 	}
 	testStack, err = stack.Up(ctx, os.Stderr)
-	if err == nil && !wasUp {
+	if !wasUp {
 		service.AtExit(stop)
 	}
 	return err
@@ -51,7 +51,7 @@ func start(ctx context.Context) (err error) {
 
 func stop(ctx context.Context) error {
 	namespace := inode(namespaceFile)                       // The file is removed with the cluster.
-	clusterType, _ := stack.Cluster(ctx, os.Stderr, "type") // The same call succeeded in Up.
+	clusterType, _ := stack.Cluster(ctx, os.Stderr, "type") // Up has reported any error.
 	if err := stack.Down(ctx, os.Stderr); err != nil {
 		return fmt.Errorf("end the cluster: %w", err)
 	}
