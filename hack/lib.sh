@@ -155,7 +155,7 @@ download_modules() {
 }
 
 # compile_quickly PATTERN... has every later go command leave out debug information, and optimisation for these packages.
-# Releases and benchmarks never use it.
+# Releases and `make bench` never use it.
 compile_quickly() {
 	local pattern flags
 	flags="$(GOTOOLCHAIN=local go env GOFLAGS) -ldflags=-w '-gcflags=all=-dwarf=false -c=1'"

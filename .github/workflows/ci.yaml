@@ -65,3 +65,4 @@ jobs:
       target: ${{ matrix.target }}
       script: ${{ matrix.script }}
       areas: ${{ matrix.areas }}
+      minutes: 120 # A job may have to compile everything.

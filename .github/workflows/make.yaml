@@ -26,7 +26,8 @@ jobs:
       with:
         persist-credentials: false
         fetch-depth: 0 # The tests of upgrades build earlier commits.
-    # This keeps Go's build cache and module cache. The jobs compile different things, so the script gives each its own key.
+    # This keeps Go's build cache and module cache. The script gives each target its own key. The areas of verify
+    # share one, because a cache for each would exceed GitHub's quota.
     - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
       with:
         go-version-file: go.mod
