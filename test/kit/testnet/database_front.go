@@ -66,6 +66,10 @@ func joinSession(backend *pgproto3.Backend, client net.Conn, upstream *pgconn.Co
 	if err != nil {
 		return
 	}
+	// After a slow write pgx reads in the background, and would swallow the first response.
+	if err := conn.SyncConn(context.Background()); err != nil {
+		return
+	}
 	session, err := conn.Hijack()
 	if err != nil {
 		return
