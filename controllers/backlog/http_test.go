@@ -1,6 +1,7 @@
 package backlog
 
 import (
+	"bytes"
 	"compress/gzip"
 	"net"
 	"net/http"
@@ -41,6 +42,11 @@ func TestReadReport(t *testing.T) {
 func TestReadRejectsInvalidResponses(t *testing.T) {
 	t.Parallel()
 	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") })
+	// Under the race detector, compressing in the handler can outlast the reader's timeout.
+	var bomb bytes.Buffer
+	compressor := gzip.NewWriter(&bomb)
+	_, _ = compressor.Write(make([]byte, 2<<20))
+	require.NoError(t, compressor.Close())
 	for name, tc := range map[string]struct {
 		handler http.HandlerFunc
 		want    error
@@ -64,9 +70,7 @@ func TestReadRejectsInvalidResponses(t *testing.T) {
 		}, ErrUnreachable},
 		"gzip bomb": {func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Encoding", "gzip")
-			bomb := gzip.NewWriter(w)
-			_, _ = bomb.Write(make([]byte, 2<<20))
-			_ = bomb.Close()
+			_, _ = w.Write(bomb.Bytes())
 		}, ErrMalformed},
 		"deeply nested JSON": {func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = w.Write([]byte(strings.Repeat(`[`, report.MaxBytes)))
