@@ -154,7 +154,8 @@ func (m *shardMachine) requireExclusiveShards() {
 }
 
 // catchUp runs the relays without faults until every event that is left waits for a retry or a
-// repair. It never calls Backlog, which would find the rows that a wrong watermark has passed.
+// repair. It calls Backlog only for blocked rows, since a sample would also find the rows that a
+// wrong watermark has passed.
 func (m *shardMachine) catchUp() {
 	m.note("catch up")
 	for len(m.claimable())+len(m.batches) > 0 {

@@ -88,11 +88,31 @@ func (m *shardMachine) poll(r *shardRelay) {
 
 func (m *shardMachine) pollUntilBatch() {
 	const maxRounds = 50
+	begun := time.Now()
 	for round := 0; len(m.batches) == 0; round++ {
-		require.Less(m.t, round, maxRounds, "no relay claims %v", m.claimable())
+		if round >= maxRounds {
+			require.Less(m.t, time.Since(begun), time.Minute, "no relay unblocks %v", m.claimable())
+			m.surveyBlockedKeys()
+		}
 		for _, r := range m.relays {
 			m.poll(r)
 		}
+	}
+}
+
+// surveyBlockedKeys takes the backlog samples that real relays take every few seconds. A store that
+// has met many dead rows learns only from these that a user has deleted a key's blocking row. Rows
+// that are not marked as blocked must be found without them.
+func (m *shardMachine) surveyBlockedKeys() {
+	blocked := database.Query[[]int64](m.t, m.Owner, "SELECT array_agg(id) FROM "+m.Table.SQL()+" WHERE next_attempt_at = 'infinity'")
+	for _, w := range m.claimable() {
+		require.Contains(m.t, blocked, w.number, "no relay claims %v", m.claimable())
+	}
+	m.note("survey")
+	time.Sleep(100 * time.Millisecond)
+	for _, r := range m.relays {
+		_, err := r.store.Backlog(m.t.Context())
+		require.NoError(m.t, err)
 	}
 }
 
