@@ -2,7 +2,7 @@
 // defect at a time into the statements and the code that keep the guarantees, and
 // runs the cheapest test that has to notice it:
 //
-//	go run ./hack/mutations            all of them, in half an hour on two cores
+//	go run ./hack/mutations            all of them, in about an hour on two cores
 //	go run ./hack/mutations watermark  those whose name or file has the word
 //
 // The tree itself is not touched: the defects are overlays of the go command. They
