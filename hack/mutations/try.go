@@ -53,7 +53,8 @@ func (t test) pattern() string {
 // run runs it where go test would. The error is that the binary reports a failure.
 func (t test) run(ctx context.Context, binary string, environment ...string) (output string, err error) {
 	cmd := exec.CommandContext(ctx, binary, "-test.run", t.pattern(), "-test.v", "-test.failfast", "-test.timeout", "5m")
-	cmd.Dir, cmd.Env = t.in, slices.Concat(os.Environ(), []string{service.Variable + "=1"}, environment)
+	// rapid would save each failing case in the tree, and replay it for the next mutant.
+	cmd.Dir, cmd.Env = t.in, slices.Concat(os.Environ(), []string{service.Variable + "=1", "RAPID_NOFAILFILE=1"}, environment)
 	text, err := cmd.CombinedOutput()
 	return string(text), err
 }
