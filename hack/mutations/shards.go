@@ -129,7 +129,7 @@ var shardMutations = []mutation{
 	{
 		"a position among delayed rows from after the listing",
 		overlay.Change{File: shards + "/cursor/delayed.go", Old: `s.delayedFrom = then.position`, New: `s.delayedFrom = s.position`},
-		test{shards + "/cursor", "TestNoScanSkipsACommittedRow"},
+		test{shards + "/cursor", "TestListingCoversOnlyThePositionFromBeforeIt"},
 	},
 	{
 		"a position among delayed rows that outlasts a takeover",

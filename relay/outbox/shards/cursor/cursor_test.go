@@ -286,3 +286,14 @@ func TestEachTimeoutNarrowsTheRange(t *testing.T) {
 		c.TimedOut(0)
 	}
 }
+
+// The rows that a claim passes during a listing may have become delayed after its snapshot.
+func TestListingCoversOnlyThePositionFromBeforeIt(t *testing.T) {
+	c := drainedTo(t, 70)
+	c.RescanForKey(0)
+	c.Advance(c.View(), cursor.Progress{ResumeAt: 30})
+	before := c.View()
+	c.Advance(before, cursor.Progress{ResumeAt: 60})
+	c.Listed(before, nil, true)
+	require.EqualValues(t, 30, c.View().UnlistedFrom(0))
+}
