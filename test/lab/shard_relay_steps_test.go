@@ -88,10 +88,9 @@ func (m *shardMachine) poll(r *shardRelay) {
 
 func (m *shardMachine) pollUntilBatch() {
 	const maxRounds = 50
-	begun := time.Now()
 	for round := 0; len(m.batches) == 0; round++ {
-		if round >= maxRounds {
-			require.Less(m.t, time.Since(begun), time.Minute, "no relay unblocks %v", m.claimable())
+		require.Less(m.t, round, maxRounds, "no relay claims %v", m.claimable())
+		if round >= maxRounds/2 {
 			m.surveyBlockedKeys()
 		}
 		for _, r := range m.relays {
@@ -106,10 +105,12 @@ func (m *shardMachine) pollUntilBatch() {
 func (m *shardMachine) surveyBlockedKeys() {
 	blocked := database.Query[[]int64](m.t, m.Owner, "SELECT array_agg(id) FROM "+m.Table.SQL()+" WHERE next_attempt_at = 'infinity'")
 	for _, w := range m.claimable() {
-		require.Contains(m.t, blocked, w.number, "no relay claims %v", m.claimable())
+		if !slices.Contains(blocked, w.number) {
+			return
+		}
 	}
 	m.note("survey")
-	time.Sleep(100 * time.Millisecond)
+	time.Sleep(500 * time.Millisecond) // A store spaces its complete listings by time.
 	for _, r := range m.relays {
 		_, err := r.store.Backlog(m.t.Context())
 		require.NoError(m.t, err)
