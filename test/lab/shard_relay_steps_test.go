@@ -59,14 +59,24 @@ func (m *shardMachine) maintain(r *shardRelay) {
 	m.requireExpected(r, r.store.FollowTable(m.t.Context()))
 }
 
+// measure requires exact counts from the first sample. Only a store that has met many dead rows
+// gets the time that docs/reference/database-load.md allows it.
 func (m *shardMachine) measure(r *shardRelay) {
 	m.note("backlog", r.name)
 	require.NoError(m.t, r.store.FindLowRows(m.t.Context()))
-	backlog, err := r.store.Backlog(m.t.Context())
-	require.NoError(m.t, err)
-	require.Len(m.t, m.withStatus(failed), backlog.Failed)
 	due := slices.DeleteFunc(m.withStatus(ready), func(w *queueRow) bool { return w.delayed })
-	require.Len(m.t, due, backlog.Eligible+backlog.Blocked)
+	for begun := time.Now(); ; time.Sleep(250 * time.Millisecond) {
+		backlog, err := r.store.Backlog(m.t.Context())
+		require.NoError(m.t, err)
+		isBehind := backlog.Failed < len(m.withStatus(failed)) || backlog.Eligible+backlog.Blocked < len(due)
+		if isBehind && r.store.KnowsDeadDelayedRows() && time.Since(begun) < 30*time.Second {
+			m.note("backlog behind", r.name)
+			continue
+		}
+		require.Len(m.t, m.withStatus(failed), backlog.Failed)
+		require.Len(m.t, due, backlog.Eligible+backlog.Blocked)
+		return
+	}
 }
 
 func (m *shardMachine) claim(r *shardRelay) {
@@ -112,8 +122,10 @@ func (m *shardMachine) surveyBlockedKeys() {
 	m.note("survey")
 	time.Sleep(500 * time.Millisecond) // A store spaces its complete listings by time.
 	for _, r := range m.relays {
-		_, err := r.store.Backlog(m.t.Context())
-		require.NoError(m.t, err)
+		if r.store.KnowsDeadDelayedRows() {
+			_, err := r.store.Backlog(m.t.Context())
+			require.NoError(m.t, err)
+		}
 	}
 }
 

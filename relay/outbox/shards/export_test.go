@@ -43,9 +43,6 @@ const (
 // SetMinListedKeys lets a few keys stand for MaxListedKeys.
 func (s *Store) SetMinListedKeys(keys int) { s.minListedKeys = keys }
 
-// KnowsDeadDelayedRows says whether scans of delayed and FAILED rows keep positions.
-func (s *Store) KnowsDeadDelayedRows() bool { return s.deadDelayedRows.exist() }
-
 // TickAfterRead runs the tick that follows a read of pg_locks of the given duration, and says
 // whether the watermark has caught up.
 func (s *Store) TickAfterRead(ctx context.Context, took time.Duration) (hasCaughtUp bool, err error) {
