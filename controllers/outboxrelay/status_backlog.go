@@ -121,7 +121,8 @@ func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	case limits.LimitBytes > 0 && b.TableBytes != nil && over(*b.TableBytes, limits.LimitBytes):
 		set(metav1.ConditionTrue, conditions.ReasonTableTooLarge, fmt.Sprintf(
 			"the table's size has exceeded spec.backlog.limitBytes (%d); this clears at 90%% of the limit. "+
-				"Once a backlog has drained, VACUUM (TRUNCATE) and REINDEX TABLE CONCURRENTLY give its space back", limits.LimitBytes))
+				"Once a backlog has drained, VACUUM (TRUNCATE, INDEX_CLEANUP ON) and REINDEX TABLE CONCURRENTLY give its space back",
+			limits.LimitBytes))
 	case limits.LimitRows > 0 && isRowCountUnknown:
 		set(metav1.ConditionUnknown, conditions.ReasonCountingStops, fmt.Sprintf(
 			"the relays stop counting at %d waiting rows, so spec.backlog.limitRows (%d) cannot be checked: lower it, or use limitBytes",

@@ -103,7 +103,7 @@ var (
 		Dependency: Schema, Severity: Warning,
 		Message: "each claim reads many of its partitions, which loads the database",
 		Meaning: "Each claim reads more than 32 [partitions](../guides/tables.md#partitioned-tables). " +
-			"Run `VACUUM (TRUNCATE)` on the empty ones, or drop or detach old ones once they have no unpublished events.",
+			"Run `VACUUM (TRUNCATE, INDEX_CLEANUP ON)` on the empty ones, or drop or detach old ones once they have no unpublished events.",
 	})
 	SequenceReused = define("SequenceReused", Row{
 		Dependency: Schema, Severity: Warning,

@@ -198,19 +198,25 @@ func (d *dba) checkVacuum() {
 	assert.Regexp(d.t, `(?s)\n outbox .* kB\n relayfleet_journal .* kB\n`, d.psql(guideBlock(d.t, "database/vacuum")))
 }
 
-// checkSpaceComesBack rolls a backlog back, which leaves the same dead rows as publishing it.
+// checkSpaceComesBack rolls a backlog back, which leaves the same dead rows as publishing it. One
+// row at the table's end dies after the first vacuum. By default, VACUUM leaves so few dead rows in
+// the indexes, and then cannot truncate their page.
 func (d *dba) checkSpaceComesBack() {
 	const size, small = "SELECT pg_total_relation_size('outbox')", 200_000
 	for _, block := range []string{"database/shrink", "database/rewrite"} {
 		d.exec(`BEGIN; INSERT INTO outbox (key, payload) SELECT i, '{}' FROM generate_series(1, 10000) AS i;
-			INSERT INTO outbox (payload) SELECT to_json(string_agg(md5(i::text), '')) FROM generate_series(1, 20000) AS i; ROLLBACK`)
+			INSERT INTO outbox (payload) SELECT to_json(string_agg(md5(i::text), '')) FROM generate_series(1, 20000) AS i; ROLLBACK;
+			INSERT INTO outbox (payload, failed_at) VALUES ('{}', now())`)
 		d.exec("VACUUM outbox")
+		d.exec("DELETE FROM outbox")
 		require.Greater(d.t, d.number("SELECT pg_table_size('outbox')"), 7*small, "neither the table nor its TOAST table is truncated")
 		require.Greater(d.t, d.number("SELECT pg_indexes_size('outbox')"), small, "VACUUM does not shrink the indexes")
-		require.Eventually(d.t, func() bool { // A relay's statement can keep the last dead rows for a moment.
+		require.EventuallyWithT(d.t, func(t *assert.CollectT) { // A relay's statement can keep the last dead rows for a moment.
 			psql := exec.CommandContext(d.t.Context(), "psql", "-X", "-v", "ON_ERROR_STOP=1", d.server.URL(d.topic, "postgres"))
 			psql.Stdin = strings.NewReader(guideBlock(d.t, block))
-			return psql.Run() == nil && d.number(size) < small
+			output, err := psql.CombinedOutput()
+			require.NoError(t, err, "%s", output)
+			assert.Less(t, d.number(size), small)
 		}, soon, often, block)
 		d.publish(1)
 	}

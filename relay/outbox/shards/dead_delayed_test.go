@@ -280,7 +280,7 @@ func TestScansReturnToTheBeginningAfterVacuum(t *testing.T) {
 	q.Exec("INSERT INTO outbox (id, key, payload, next_attempt_at) OVERRIDING SYSTEM VALUE VALUES (-100000, 'c', 'c1', '2001-01-01')")
 	release()
 	outboxtest.Eventually(t, "vacuum removes the dead rows", func() bool {
-		q.Exec("VACUUM (INDEX_CLEANUP) outbox")
+		q.Exec("VACUUM (INDEX_CLEANUP ON) outbox")
 		q.survey(r)
 		return !r.store.KnowsDeadDelayedRows()
 	})

@@ -105,7 +105,7 @@ func TestSettleSparesAnotherEventWithTheSameAddressAndID(t *testing.T) {
 	b := r.Claim()
 	q.Exec("DELETE FROM outbox")
 	outboxtest.Eventually(t, "the address is free", func() bool {
-		q.Exec("VACUUM (TRUNCATE) outbox")
+		q.Exec("VACUUM (TRUNCATE, INDEX_CLEANUP ON) outbox")
 		return database.Query[int](t, q.Owner, "SELECT pg_relation_size('outbox')") == 0
 	})
 	q.Exec(outboxtest.InsertWithIDSQL(1, "a2"))

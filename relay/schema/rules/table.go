@@ -120,7 +120,7 @@ func ManyPartitions(f facts.Facts) []Finding {
 		"Only claims by shard skip empty partitions"
 	if f.Mapping.ByShard() {
 		advice = "drop or detach old partitions once all their events are published, or use fewer and larger ones. " +
-			"Relays skip a partition whose file is empty, which takes a VACUUM (TRUNCATE) " +
+			"Relays skip a partition whose file is empty, which takes a VACUUM (TRUNCATE, INDEX_CLEANUP ON) " +
 			"after its last row is deleted, " +
 			"if the table is partitioned on one level by adjacent ranges of a time, number or UUID in columns.partitionKey"
 	}
