@@ -35,7 +35,10 @@ func TestDrainOfTwoRelaysKeepsTheBackgroundSmall(t *testing.T) {
 			database.Exec(f.t, f.Owner, "VACUUM ANALYZE outbox")
 			f.startTwoRelays()
 		},
-		"one large INSERT": func(f *fleet) { f.commit(backlog) },
+		"one large INSERT": func(f *fleet) {
+			f.awaitPositionsOfTheSpare()
+			f.commit(backlog)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -61,6 +64,15 @@ func TestDrainOfTwoRelaysKeepsTheBackgroundSmall(t *testing.T) {
 			f.requireExpectedEvents()
 		})
 	}
+}
+
+// awaitPositionsOfTheSpare waits for the probe that gives a new spare its scan positions. It
+// returns 3 s before the next probes, so that these meet the uncommitted rows of a long INSERT.
+func (f *fleet) awaitPositionsOfTheSpare() {
+	f.resetUsage()
+	f.await("both relays have probed the table", func() bool { return f.usage()["audit_heads"].calls >= 2 })
+	time.Sleep(7 * time.Second)
+	f.resetUsage()
 }
 
 // isOnPathOfBatch names the work, so that a statement with a new name counts as background.
