@@ -101,7 +101,7 @@ func (m *shardMachine) pollUntilBatch() {
 	for round := 0; len(m.batches) == 0; round++ {
 		require.Less(m.t, round, maxRounds, "no relay claims %v", m.claimable())
 		if round >= maxRounds/2 {
-			m.surveyBlockedKeys()
+			m.surveyDelayedRows()
 		}
 		for _, r := range m.relays {
 			m.poll(r)
@@ -109,13 +109,13 @@ func (m *shardMachine) pollUntilBatch() {
 	}
 }
 
-// surveyBlockedKeys takes the backlog samples that real relays take every few seconds. A store that
-// has met many dead rows learns only from these that a user has deleted a key's blocking row. Rows
-// that are not marked as blocked must be found without them.
-func (m *shardMachine) surveyBlockedKeys() {
-	blocked := database.Query[[]int64](m.t, m.Owner, "SELECT array_agg(id) FROM "+m.Table.SQL()+" WHERE next_attempt_at = 'infinity'")
+// surveyDelayedRows runs the search and the sample that real relays run every few seconds. A store
+// that has met many dead rows learns only from these that a user has deleted or repaired a FAILED
+// row. Other stores, and rows without a due time, must do without them.
+func (m *shardMachine) surveyDelayedRows() {
+	delayed := database.Query[[]int64](m.t, m.Owner, "SELECT array_agg(id) FROM "+m.Table.SQL()+" WHERE next_attempt_at IS NOT NULL")
 	for _, w := range m.claimable() {
-		if !slices.Contains(blocked, w.number) {
+		if !slices.Contains(delayed, w.number) {
 			return
 		}
 	}
@@ -123,6 +123,7 @@ func (m *shardMachine) surveyBlockedKeys() {
 	time.Sleep(500 * time.Millisecond) // A store spaces its complete listings by time.
 	for _, r := range m.relays {
 		if r.store.KnowsDeadDelayedRows() {
+			require.NoError(m.t, r.store.FindLowRows(m.t.Context()))
 			_, err := r.store.Backlog(m.t.Context())
 			require.NoError(m.t, err)
 		}
