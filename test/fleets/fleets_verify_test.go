@@ -116,7 +116,7 @@ func (f *scaleTest) measure(t *testing.T, size int) result {
 	f.endManager(t, manager)
 
 	// A restart measures the memory of a manager that lists all resources at once.
-	manager = f.startManager(t)
+	manager = f.restartManager(t)
 	f.awaitSteadyState(t)
 	m := result{resources: size}
 	f.relays.resetPollGap()
@@ -150,6 +150,21 @@ func (f *scaleTest) startManager(t *testing.T) *exec.Cmd {
 	t.Helper()
 	return f.run(t, os.Getenv("RELAYFLEET"), "manager", "--kubeconfig="+f.manager, "--relay-image=relayfleet:test",
 		"--poll-interval="+pollInterval.String(), "--metrics-bind-address="+metrics, "--health-probe-bind-address=0")
+}
+
+// restartManager returns when the new manager has applied each fleet's Deployment, which it does
+// once after every start. The statuses do not show that, because they are ready already.
+func (f *scaleTest) restartManager(t *testing.T) *exec.Cmd {
+	t.Helper()
+	log, begin := f.auditOffset(t), time.Now()
+	manager := f.startManager(t)
+	for applied := 0; applied < len(f.all); time.Sleep(2 * time.Second) {
+		require.Less(t, time.Since(begin), waitTimeout, "%d Deployments are applied", applied)
+		_, others := f.writes(t, log)
+		applied = others["patch deployments"]
+	}
+	t.Logf("the first pass over all fleets took %.0f s", time.Since(begin).Seconds())
+	return manager
 }
 
 func (f *scaleTest) endManager(t *testing.T, manager *exec.Cmd) {
