@@ -154,7 +154,7 @@ func (m *shardMachine) requireExclusiveShards() {
 }
 
 // catchUp runs the relays without faults until every event that is left waits for a retry or a
-// repair. It calls Backlog only for delayed rows, since a sample would also find the rows that a
+// repair. It calls Backlog only after a repair, since a sample would also find the rows that a
 // wrong watermark has passed.
 func (m *shardMachine) catchUp() {
 	m.note("catch up")

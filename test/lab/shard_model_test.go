@@ -35,6 +35,8 @@ type queueRecord struct {
 	attempts int
 	// delayed is true until a retry is due.
 	delayed bool
+	// isCleared is set once the user has cleared failed_at, which leaves a due time in the past.
+	isCleared bool
 }
 
 const uncommitted = "uncommitted"

@@ -65,9 +65,11 @@ func (m *shardMachine) measure(r *shardRelay) {
 	m.note("backlog", r.name)
 	require.NoError(m.t, r.store.FindLowRows(m.t.Context()))
 	due := slices.DeleteFunc(m.withStatus(ready), func(w *queueRow) bool { return w.delayed })
+	queued := m.numbersWhere("sent_at IS NULL AND failed_at IS NULL AND next_attempt_at IS NULL")
 	for begun := time.Now(); ; time.Sleep(250 * time.Millisecond) {
 		backlog, err := r.store.Backlog(m.t.Context())
 		require.NoError(m.t, err)
+		require.GreaterOrEqual(m.t, backlog.Eligible, len(queued), "queued rows are always counted at once")
 		isBehind := backlog.Failed < len(m.withStatus(failed)) || backlog.Eligible+backlog.Blocked < len(due)
 		if isBehind && r.store.KnowsDeadDelayedRows() && time.Since(begun) < 30*time.Second {
 			m.note("backlog behind", r.name)
@@ -101,7 +103,7 @@ func (m *shardMachine) pollUntilBatch() {
 	for round := 0; len(m.batches) == 0; round++ {
 		require.Less(m.t, round, maxRounds, "no relay claims %v", m.claimable())
 		if round >= maxRounds/2 {
-			m.surveyDelayedRows()
+			m.surveyRepairedKeys()
 		}
 		for _, r := range m.relays {
 			m.poll(r)
@@ -109,25 +111,33 @@ func (m *shardMachine) pollUntilBatch() {
 	}
 }
 
-// surveyDelayedRows runs the search and the sample that real relays run every few seconds. A store
-// that has met many dead rows learns only from these that a user has deleted or repaired a FAILED
-// row. Other stores, and rows without a due time, must do without them.
-func (m *shardMachine) surveyDelayedRows() {
-	delayed := database.Query[[]int64](m.t, m.Owner, "SELECT array_agg(id) FROM "+m.Table.SQL()+" WHERE next_attempt_at IS NOT NULL")
+// surveyRepairedKeys runs the search and the sample that real relays run every few seconds. A store
+// that has met many dead rows learns only from these that a user has deleted a FAILED row, or has
+// cleared its failed_at. Other stores, and all other rows, must do without them.
+func (m *shardMachine) surveyRepairedKeys() {
+	blocked, needsSearch := m.numbersWhere("next_attempt_at = 'infinity'"), false
 	for _, w := range m.claimable() {
-		if !slices.Contains(delayed, w.number) {
+		if !w.isCleared && !slices.Contains(blocked, w.number) {
 			return
 		}
+		needsSearch = needsSearch || w.isCleared
 	}
 	m.note("survey")
 	time.Sleep(500 * time.Millisecond) // A store spaces its complete listings by time.
 	for _, r := range m.relays {
-		if r.store.KnowsDeadDelayedRows() {
-			require.NoError(m.t, r.store.FindLowRows(m.t.Context()))
-			_, err := r.store.Backlog(m.t.Context())
-			require.NoError(m.t, err)
+		if !r.store.KnowsDeadDelayedRows() {
+			continue
 		}
+		if needsSearch {
+			require.NoError(m.t, r.store.FindLowRows(m.t.Context()))
+		}
+		_, err := r.store.Backlog(m.t.Context())
+		require.NoError(m.t, err)
 	}
+}
+
+func (m *shardMachine) numbersWhere(condition string) []int64 {
+	return database.Query[[]int64](m.t, m.Owner, "SELECT array_agg(id) FROM "+m.Table.SQL()+" WHERE "+condition)
 }
 
 // hold checks the result of a claim and adds it to the model.

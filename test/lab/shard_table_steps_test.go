@@ -111,7 +111,7 @@ func (m *shardMachine) replay(w *queueRow) {
 func (m *shardMachine) clearFailure(w *queueRow) {
 	m.note("clear failed_at", w)
 	m.exec(m.t, "UPDATE %s SET failed_at = NULL WHERE id = $1", w.number)
-	w.status = ready
+	w.status, w.isCleared = ready, true
 }
 
 func (m *shardMachine) deleteFailed(w *queueRow) {
