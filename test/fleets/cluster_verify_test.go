@@ -59,6 +59,8 @@ func startCluster(t *testing.T) *cluster {
 		Set("audit-policy-file", c.write(t, "policy.yaml", []byte(auditPolicy))).
 		Set("audit-log-path", c.audit).
 		Set("audit-log-maxsize", "1000").
+		// The test's watches do not reconnect, and by default they may end after half an hour.
+		Set("min-request-timeout", "7200").
 		// With the packaged etcd, this feature ends every watch that names no resource version.
 		Set("feature-gates", "WatchList=false").
 		Set("advertise-address", "192.0.2.1") // Unused, but cannot be detected without a default route.

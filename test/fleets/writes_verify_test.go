@@ -3,7 +3,7 @@
 package fleets
 
 import (
-	"bufio"
+	"bytes"
 	"encoding/json"
 	"io"
 	"os"
@@ -39,17 +39,17 @@ func (c *cluster) writes(t *testing.T, since int64) (status, others map[string]i
 	_, err = log.Seek(since, io.SeekStart)
 	require.NoError(t, err)
 	status, others = map[string]int{}, map[string]int{}
-	lines := bufio.NewScanner(log)
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() {
+	text, err := io.ReadAll(log)
+	require.NoError(t, err)
+	complete := text[:bytes.LastIndexByte(text, '\n')+1] // The server may be writing the last line.
+	for encoded := range bytes.Lines(complete) {
 		var line auditEvent
-		require.NoError(t, json.Unmarshal(lines.Bytes(), &line))
+		require.NoError(t, json.Unmarshal(encoded, &line))
 		if line.ObjectRef.Resource == "outboxrelays" {
 			status[line.ObjectRef.Name]++
 		} else {
 			others[line.Verb+" "+line.ObjectRef.Resource]++
 		}
 	}
-	require.NoError(t, lines.Err())
 	return status, others
 }
