@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -72,7 +73,15 @@ relayfleet-manager Deployment.`,
 	return c
 }
 
+// managerGCPercent is the manager's default for GOGC. Most of its heap is a cache that stays, and
+// Go's default lets the heap grow to twice that. With a thousand fleets, the manager would then
+// come close to its memory limit.
+const managerGCPercent = 50
+
 func runManager(c *cobra.Command, f managerFlags) error {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(managerGCPercent)
+	}
 	log := newLog(f.verbose)
 	ctrllog.SetLogger(logr.FromSlogHandler(log.Handler()))
 	klog.SetSlogLogger(log)
