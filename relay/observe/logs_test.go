@@ -89,8 +89,7 @@ func TestChangeOfRoleIsLoggedOnce(t *testing.T) {
 
 func TestExpiredClaimsAreLoggedAtOnceAndThenSummedUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var text bytes.Buffer
-		observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+		text, observe := newEventLog()
 		events := []event.Event{{Key: []byte("private"), Payload: []byte("private")}, {}, {}}
 		observe(pipeline.Claimed{Batch: event.Batch{Events: events}})
 		require.Empty(t, text.String())
