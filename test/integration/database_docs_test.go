@@ -199,8 +199,8 @@ func (d *dba) checkVacuum() {
 }
 
 // checkSpaceComesBack rolls a backlog back, which leaves the same dead rows as publishing it. One
-// row at the table's end dies after the first vacuum. By default, VACUUM leaves so few dead rows in
-// the indexes, and then cannot truncate their page.
+// row at the table's end dies after the first vacuum. A plain VACUUM skips the indexes when so few
+// rows are dead, and then cannot truncate that row's page.
 func (d *dba) checkSpaceComesBack() {
 	const size, small = "SELECT pg_total_relation_size('outbox')", 200_000
 	for _, block := range []string{"database/shrink", "database/rewrite"} {
