@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"reflect"
@@ -23,16 +24,18 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Each file holds what publicNames returns in one of the builds of test/kit/releases. No line is
-// ever removed from these files.
+var pinNames = flag.Bool("pin-names", false, "add this build's public names to testdata/names.txt")
+
+// The list holds what publicNames has returned in any earlier build. No line is ever removed.
 func TestPublicNamesAreKept(t *testing.T) {
-	current := publicNames(t)
-	for _, release := range []string{"first", "with-queue", "with-journal", "with-v1beta1", "with-spares"} {
-		t.Run(release, func(t *testing.T) {
-			pinned := strings.Split(strings.TrimSpace(fileText(t, "testdata/names-"+release+".txt")), "\n")
-			require.Empty(t, slices.DeleteFunc(pinned, func(name string) bool { return slices.Contains(current, name) }), "names that are gone")
-		})
+	const list = "testdata/names.txt"
+	current, pinned := publicNames(t), strings.Split(strings.TrimSpace(fileText(t, list)), "\n")
+	if *pinNames {
+		all := slices.Concat(pinned, current)
+		slices.Sort(all)
+		require.NoError(t, os.WriteFile(list, []byte(strings.Join(slices.Compact(all), "\n")+"\n"), 0o644))
 	}
+	require.Empty(t, slices.DeleteFunc(pinned, func(name string) bool { return slices.Contains(current, name) }), "names that are gone")
 }
 
 // publicNames are the names that users and their programs rely on.

@@ -1,8 +1,10 @@
 // Package releases names the earlier builds from which users can upgrade. They have no tags, so
 // each constant is a commit. Tests, scripts and pages use these names, and never the hashes.
 //
-// To add a build, give it a constant here, record its public names in cmd/testdata, and add an
-// upgrade from it to the area "upgrades" of hack/verify.
+// To add a build, first record its public names by running TestPublicNamesAreKept of package cmd
+// with -pin-names on its code. If it stores the same formats as the newest build here, it takes
+// that build's place. Otherwise give it a constant, and add an upgrade from it to the area
+// "upgrades" of hack/verify.
 package releases
 
 // The builds, oldest first. Each is named after what it has and the one before it lacks.
@@ -17,5 +19,5 @@ const (
 	// and the trigger that needs no function. Its relays never wait as spares.
 	WithV1beta1 = "6a60cc34"
 	// WithSpares has relays that wait as spares, and the command selftest. It adds no stored format.
-	WithSpares = "9a7fdf9b"
+	WithSpares = "494e55c3"
 )
