@@ -25,7 +25,7 @@ func Logs(log *slog.Logger, defaultTopic string) pipeline.Observer {
 	return pipeline.Observers(
 		logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log),
 		logAudit(log), logRegistry(log), logUnpublished(log), logUnrecorded(log), logRole(log),
-		logExpiredClaims(log), logTakenShards(log), logResumption(log),
+		logExpiredClaims(log), logTakenShards(log), logResumption(log), logBlockedKeys(log),
 	)
 }
 
@@ -295,6 +295,26 @@ func logTakenShards(log *slog.Logger) pipeline.Observer {
 			log.Info("free shards taken over", "shards", n.Owned-owned, "owned", n.Owned)
 		}
 		owned = n.Owned
+	}
+}
+
+// logBlockedKeys logs that FAILED rows block other events, which no other line says of rows that a
+// previous publisher has left. It repeats the warning every hour, and waits a minute after a repair
+// before it warns again. It gets its notices from one goroutine.
+func logBlockedKeys(log *slog.Logger) pipeline.Observer {
+	isBlocked, quietUntil := false, time.Time{}
+	return func(notice pipeline.Notice) {
+		n, ok := notice.(pipeline.BacklogSampled)
+		switch b := n.Backlog; {
+		case !ok:
+		case len(b.BlockedBy) > 0 && !time.Now().Before(quietUntil):
+			isBlocked, quietUntil = true, time.Now().Add(time.Hour)
+			log.Warn("keys are blocked by FAILED events", "blockedEvents", b.Blocked, "failed", b.Failed, "id", shortened(b.BlockedBy[0]),
+				"remedy", "find them with `relayfleet failed list`, then replay or discard them")
+		case isBlocked && b.Failed == 0, isBlocked && b.Blocked == 0 && b.ActiveKeys != nil: // It is nil if counting timed out.
+			isBlocked, quietUntil = false, time.Now().Add(time.Minute)
+			log.Info("no more events wait behind FAILED events")
+		}
 	}
 }
 

@@ -133,3 +133,22 @@ func TestResumptionIsLoggedOnlyAfterAPublishedEvent(t *testing.T) {
 	require.Zero(t, linesAfter(stopped, sent), "other shards may publish while one is stuck")
 	require.Equal(t, 1, linesAfter(passed, sent))
 }
+
+func TestBlockedKeysAreLoggedOnceAnHour(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var text bytes.Buffer
+		observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+		sampleFor90Minutes := func(b event.Backlog) {
+			for range 90 {
+				observe(pipeline.BacklogSampled{Backlog: b})
+				time.Sleep(time.Minute)
+			}
+		}
+		sampleFor90Minutes(event.Backlog{Failed: 1, Blocked: 3})
+		require.Empty(t, text.String(), "these events wait behind a retry")
+		sampleFor90Minutes(event.Backlog{Failed: 1, Blocked: 3, BlockedBy: []string{"7"}})
+		sampleFor90Minutes(event.Backlog{})
+		require.Equal(t, 2, strings.Count(text.String(), "keys are blocked"))
+		require.Equal(t, 1, strings.Count(text.String(), "no more events wait"))
+	})
+}
