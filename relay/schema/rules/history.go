@@ -239,11 +239,11 @@ func hasUnmarkedRow(ctx context.Context, db *facts.Session, f facts.Facts, condi
 	return facts.HasRow(ctx, db, f, facts.And(condition, quoted(due)+" IS NULL"))
 }
 
-// isEnvelope says whether the payload is generated from the column.
+// isEnvelope says whether the payload or the headers are generated from the column.
 func isEnvelope(f facts.Facts, name string) bool {
-	payload := f.Column(f.Mapping.Payload)
-	return payload.Generated && slices.ContainsFunc(sqlWord.FindAllString(payload.Default, -1), func(word string) bool {
-		return word == name || word == quoted(name)
+	return slices.ContainsFunc([]facts.Column{f.Column(f.Mapping.Payload), f.Column(f.Mapping.Headers)}, func(c facts.Column) bool {
+		words := sqlWord.FindAllString(c.Default, -1)
+		return c.Generated && (slices.Contains(words, name) || slices.Contains(words, quoted(name)))
 	})
 }
 

@@ -24,7 +24,7 @@ var (
 )
 
 const unpackAdvice = "Generated columns unpack it: run this and suggest again. " +
-	"It rewrites the table, and an INSERT fails from then on if the column is not JSON."
+	"It rewrites the table, and a value that is not JSON is sent whole."
 
 // findEnvelope detects a payload that is wrapped together with metadata, or a key that is stored in
 // the headers. It returns a question for the user and, if possible, SQL that extracts the parts.
@@ -35,7 +35,7 @@ func (g *guesser) findEnvelope(payload, headers, key *Column) (question string, 
 			"Let the application write the value, the key and the headers to columns of their own.", name, what), nil
 	}
 	if sql := g.unpackSQL(payload); len(sql) > 0 {
-		if payload.Type == "bytea" { // No immutable function reads bytea as UTF-8.
+		if payload.Type == "bytea" {
 			return name + " holds a JSON envelope around the value. Change the column to text or json and suggest again.", nil
 		}
 		return name + " holds an envelope around the value. " + unpackAdvice, sql
@@ -90,44 +90,38 @@ func (g *guesser) unpackSQL(payload *Column) (sql []string) {
 		return nil
 	}
 	member := func(operator, name string) string {
-		return fmt.Sprintf("%s::json %s %s", payload.sql(), operator, postgres.Literal(name))
+		return fmt.Sprintf("$1::json %s %s", operator, postgres.Literal(name))
 	}
 	bodies := memberValues(payload, body)
 	switch {
 	case len(bodies) > 0 && all(bodies, isBase64Text):
-		sql = append(sql, g.generatedSQL("payload", "bytea", "decode("+member("->>", body)+", 'base64')"))
+		sql = append(sql, g.generatedSQL("payload", "bytea", "decode("+member("->>", body)+", 'base64')", payload))
 	case len(bodies) > 0 && all(bodies, func(v string) bool { return strings.HasPrefix(v, `"`) }):
-		sql = append(sql, g.generatedSQL("payload", "text", member("->>", body)))
+		sql = append(sql, g.generatedSQL("payload", "text", member("->>", body), payload))
 	default:
-		sql = append(sql, g.generatedSQL("payload", "json", member("->", body)))
+		sql = append(sql, g.generatedSQL("payload", "json", member("->", body), payload))
 	}
 	headers = commonMember(payload, headerNames)
 	if headers != "" {
-		sql = append(sql, g.generatedSQL("headers", "json", member("->", headers)))
+		sql = append(sql, g.generatedSQL("headers", "json", member("->", headers), payload))
 	}
 	if key := commonMember(payload, keyNames); key != "" {
-		sql = append(sql, g.generatedSQL("key", "text", member("->>", key)))
+		sql = append(sql, g.generatedSQL("key", "text", member("->>", key), payload))
 	}
 	if topic != "" {
-		sql = append(sql, g.generatedSQL("topic", "text", member("->>", topic)))
+		sql = append(sql, g.generatedSQL("topic", "text", member("->>", topic), payload))
 	}
 	return sql
 }
 
 // keyInHeadersSQL returns the DDL of two generated columns: the key, taken from the headers, and a
-// payload that includes the headers. It uses jsonb_object, because jsonb_build_object is not
-// immutable.
+// payload that includes the headers.
 func (g *guesser) keyInHeadersSQL(payload, headers *Column, member string) []string {
 	return []string{
-		g.generatedSQL("key", "text", fmt.Sprintf("%s::json ->> %s", headers.sql(), postgres.Literal(member))),
-		g.generatedSQL("payload", "jsonb", fmt.Sprintf(
-			"jsonb_set(jsonb_object(ARRAY['payload', %s::text]), '{headers}', COALESCE(%s::jsonb, '{}'))",
-			payload.sql(), headers.sql())),
+		g.generatedSQL("key", "text", "$1::json ->> "+postgres.Literal(member), headers),
+		g.generatedSQL("payload", "jsonb",
+			"jsonb_set(jsonb_object(ARRAY['payload', $1::text]), '{headers}', COALESCE($2::jsonb, '{}'))", payload, headers),
 	}
-}
-
-func (g *guesser) generatedSQL(ownName, columnType, expression string) string {
-	return g.addColumnSQL(ownName, fmt.Sprintf("%s GENERATED ALWAYS AS (%s) STORED", columnType, expression))
 }
 
 func isBase64Text(jsonValue string) bool {

@@ -17,15 +17,16 @@ func (g *guesser) guessFilter() {
 	values := knownValues(c)
 	if len(values) == 1 {
 		g.add(Entry{
-			Key:   "mapping.filter",
-			Value: filter(scalar(values[0])),
+			Key:    "mapping.filter",
+			column: c,
+			Value:  filter(scalar(values[0])),
 			Why: "The column seems to name each row's recipient, and this is the only value found. " +
 				"Rows with another value are left alone and not published. Remove this line to serve all rows.",
 		})
 		return
 	}
 	e := Entry{
-		Key: "mapping.filter", Value: filter(""), Kind: Question, assumed: filter("unknown"),
+		Key: "mapping.filter", Value: filter(""), Kind: Question, assumed: filter("unknown"), column: c,
 		Why: "The column seems to name each row's recipient. Which values belong in Kafka? " +
 			"Relays leave the other rows alone. Remove this line to serve all rows.",
 	}

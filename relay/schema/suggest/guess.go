@@ -29,6 +29,7 @@ func Guess(t Table, topic string) (Suggestion, error) {
 	g.guessFilter()
 	g.guessClaims(state, id, keyed)
 	g.guessRetention(state)
+	g.askAboutAlternatives()
 	g.addNotes(state)
 	return g.Suggestion, nil
 }
@@ -39,6 +40,8 @@ type guesser struct {
 	table  Table
 	prefix string
 	taken  map[*Column]bool
+	// alternatives holds, for a column with a role, the others that fit the role as well.
+	alternatives map[*Column][]*Column
 }
 
 // free returns the application's columns that have no role yet and pass the test.
@@ -78,7 +81,7 @@ func (g *guesser) take(columns []*Column) *Column {
 }
 
 func (g *guesser) pick(n names, tests ...func(*Column) bool) *Column {
-	return g.take(g.candidates(n, tests...))
+	return g.choose(n, g.candidates(n, tests...))
 }
 
 // own returns the column relay_NAME, which was added after an earlier suggestion, or nil.
@@ -98,7 +101,9 @@ func (g *guesser) mapColumn(role string, c *Column, why string) {
 	if c.Type == "timestamp without time zone" {
 		why += " It has no zone, and is taken as UTC."
 	}
-	g.add(columnEntry(role, c.Name, why))
+	e := columnEntry(role, c.Name, why)
+	e.column = c
+	g.add(e)
 }
 
 // mapOrOmit maps the role to c, or to "" if c is nil.
@@ -122,10 +127,16 @@ func (g *guesser) mapOrAdd(role string, c *Column, ownName, why string) {
 	}
 }
 
-// askColumn leaves the mapping of a required column empty, with a question for the user.
+// unanswered is an empty value that validation refuses even for an optional column.
+const unanswered = "[]"
+
+// askColumn leaves the mapping of a column empty, with a question for the user.
 func (g *guesser) askColumn(role, assumed, question string, sql ...string) {
 	e := columnEntry(role, "", question)
-	e.Kind, e.assumed, e.SQL = Question, scalar(assumed), sql
+	e.Kind, e.assumed, e.SQL, e.column = Question, scalar(assumed), sql, g.table.column(assumed)
+	if role == "headers" {
+		e.Value = unanswered
+	}
 	g.add(e)
 }
 

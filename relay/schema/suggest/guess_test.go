@@ -232,3 +232,48 @@ func TestTablePartitionedByItsMarkCannotWork(t *testing.T) {
 	_, err := Guess(partitioned, "orders")
 	require.ErrorContains(t, err, `partitioned by "published", which relays write`)
 }
+
+func TestDoubtsInTheSample(t *testing.T) {
+	const base, column = "id int!, payload text, ", "mapping.columns."
+	const dated = base + "created_at time!, "
+	for name, test := range map[string]struct {
+		question string
+		table    Table
+	}{
+		"two keys":            {column + "key", table(base+"sent bool!, partition_key text, key text", "1|x|true|a|b")},
+		"an empty best key":   {column + "key", table(base+"sent bool!, key text, aggregate_id text", "1|x|true|-|b")},
+		"two payloads":        {column + "payload", table("id int!, body text, data text")},
+		"two event ids":       {column + "eventID", table(base + "event_id uuid!, message_id uuid!")},
+		"two headers":         {column + "headers", table(base + "properties json, attributes json")},
+		"two topics":          {column + "topic", table(base + "topic text, target_topic text")},
+		"two recipients":      {"mapping.filter", table(base+"sent bool!, queue text, handler text", "1|x|true|a|b")},
+		"two statuses":        {column + "status", table(base+"status text!, send_state text!", "1|x|NEW|SENT", "2|x|DONE|NEW")},
+		"two marks":           {column + "sentAt", table(dated+"dispatched_at time, sent_at time", "1|x|9|8|7", "2|x|9|8|-")},
+		"a late flag":         {column + "sentAt", table(dated+"sent bool!", "1|x|90000|false", "2|x|9|true")},
+		"a late status":       {"mapping.statuses", table(dated+"status text!", "1|x|90000|NEW", "2|x|9|SENT")},
+		"quoted headers":      {column + "headers", table(base+"sent bool!, headers json", `1|x|true|"{}"`)},
+		"a long quoted value": {column + "payload", table(base+"sent bool!", `1|"[`+strings.Repeat("1,", maxValueLength)+"|true")},
+		"keys that agree":     {"", table(base+"sent bool!, partition_key text, key text", "1|x|true|a|a")},
+		"an empty second key": {"", table(base+"sent bool!, partition_key text, key text", "1|x|true|a|-")},
+		"a better name":       {"", table(base+"sent bool!, aggregate_id text, key text", "1|x|true|a|b")},
+		"marks that agree":    {"", table(dated+"dispatched_at time, sent_at time", "1|x|9|8|7")},
+		"a young table":       {"", table(dated+"sent_at time", "1|x|9|8", "2|x|9|-", "3|x|9|-", "4|x|9|-")},
+		"an old failure":      {"", table(dated+"sent_at time, failed_at time", "1|x|90000|-|80000", "2|x|9|8|-")},
+		"an ordinary string":  {"", table(base+"sent bool!", `1|"[urgent] call"|true`)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if test.question == "" {
+				mappingOf(t, test.table)
+				return
+			}
+			s, err := Guess(test.table, "orders")
+			require.NoError(t, err)
+			require.Len(t, s.Open(), 1, s.YAML(Output{}))
+			assert.Equal(t, test.question, s.Open()[0].Key)
+			_, err = parse(s.YAML(Output{}))
+			require.ErrorContains(t, err, test.question)
+			_, err = parse(string(s.Assumed()))
+			require.NoError(t, err)
+		})
+	}
+}

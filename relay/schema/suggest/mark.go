@@ -33,6 +33,11 @@ func (g *guesser) guessMark(s state) {
 	case !s.mark.isOwn() && g.looksUnused(s, isWaiting):
 		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf(
 			"%s To go on, write %s, and give schema apply --existing-rows publish or --existing-rows skip.", unusedMark, name))
+	case g.looksLikeClaim(s):
+		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf(claimMark+" Write %[1]s if these rows are published. "+
+			"Otherwise write %ssent_at, and give schema apply --existing-rows publish.", name, ownPrefix))
+	case !s.mark.isOwn() && g.predatesMark(s, isWaiting, s.mark.isSet):
+		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("%s If so, set %s in them first. To go on, write %[2]s.", lateMark, name))
 	default:
 		g.mapColumn("sentAt", s.mark, "Marks a published row. Relays publish every row without it, and set it."+g.waiting(isWaiting))
 	}
@@ -90,6 +95,51 @@ const unusedMark = "No sampled row is marked as published, although some are old
 // some are old.
 func (g *guesser) looksUnused(s state, isWaiting func(row int) bool) bool {
 	return !g.anyRow(func(row int) bool { return !isWaiting(row) }) && g.hasOldRow(s)
+}
+
+const (
+	claimMark = "Only a few rows have a time in %s, and all of those are recent. " +
+		"It may mean that a reader has claimed the row, and deletes it once it is sent."
+	lateMark = "Only recent rows are marked as published, so relays would publish the oldest ones. " +
+		"Were those published before the mark came into use?"
+)
+
+// looksLikeClaim reports whether the mark may stand for a row in flight. A young table also has
+// only recent marks, so they must be few, and have a vague name or a queue's due time beside them.
+func (g *guesser) looksLikeClaim(s state) bool {
+	if s.mark == nil || s.mark != s.sentTime || s.mark.hasAge(func(seconds float64) bool { return seconds > historyAge.Seconds() }) {
+		return false
+	}
+	marked, rows, isVague := len(s.mark.values()), g.table.sampledRows(), !g.isNamed(plainMarkNames)(s.mark)
+	if isVague && s.delays {
+		return marked > 0 && marked <= (rows+1)/2
+	}
+	return marked > 0 && marked <= rows/4 && (isVague || s.delays)
+}
+
+// predatesMark reports whether a waiting row is clearly older than every published one: by
+// historyAge, or by ten numbers in a table without times. A row that was given up does not count.
+func (g *guesser) predatesMark(s state, isWaiting, isPublished func(row int) bool) bool {
+	clock, unit := s.created, historyAge.Seconds()
+	if s.delays && s.hasDueInEveryRow() {
+		clock = s.due
+	}
+	if rising := where(g.table.Columns, func(c *Column) bool { return c.Rising && !c.isOwn() }); clock == nil && len(rising) > 0 {
+		clock, unit = rising[0], -10 // Older rows have lower numbers.
+	}
+	failures := where(where(g.table.Columns, (*Column).isTime), g.isNamed(failedNames))
+	ages := func(test func(row int) bool) (found []float64) {
+		for row := range g.table.sampledRows() {
+			isDated := clock != nil && clock.isSet(row)
+			if isDated && test(row) && all(failures, func(c *Column) bool { return !c.isSet(row) }) {
+				age, _ := strconv.ParseFloat(*clock.Sample[row], 64) // The sample holds numbers.
+				found = append(found, age/unit)
+			}
+		}
+		return found
+	}
+	waiting, published := ages(isWaiting), ages(isPublished)
+	return len(waiting) > 0 && len(published) > 0 && slices.Max(waiting) > slices.Max(published)+1
 }
 
 // hasOldRow reports whether a sampled row is older than historyAge. It also reads a time of insert

@@ -93,6 +93,8 @@ var (
 		`(?:status|state)(?:name|code|id)?`)
 	markNames = moments(facts.SentWords+`|transmitted`, facts.DoneWords+`|complete|succeeded`,
 		`publication|(?:dispatch|processing)(?:date|time)`)
+	// plainMarkNames are the marks that no reader would use for a row that it has only claimed.
+	plainMarkNames = moments(`sent|published`)
 	// waitingFlagNames are booleans that are true until the row is published.
 	waitingFlagNames = moments(`pending|new|(?:un|not)(?:sent|published|processed|dispatched)|` +
 		`(?:needs|to)(?:send|sending|publish|publishing)`)

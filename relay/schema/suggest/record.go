@@ -12,27 +12,37 @@ import (
 // guessRecord maps the payload, key, headers and topic of the Kafka record. It reports whether
 // records have a key that several events can share.
 func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) {
-	headers := cmp.Or(g.own("headers"), g.pick(headerNames, serves("headers"), holdsObjects))
+	headers := cmp.Or(g.own("headers"), g.pick(headerNames, holdsHeaders))
 	key := cmp.Or(g.own("key"), g.pick(keyNames, serves("key")))
 	if err := g.guessPayload(headers, key); err != nil {
 		return false, err
 	}
+	// A payload that was only unquoted is no sign of an envelope, and its source needs no other role.
+	hasEnvelope := g.own("payload") != nil && g.take(g.free((*Column).isSerializedTwice)) == nil
 	switch {
 	case key != nil:
 		g.mapColumn("key", key, "Named like a key or an aggregate's id. It chooses the partition.")
-	case g.own("payload") != nil && !id.Rising:
+	case hasEnvelope && !id.Rising:
 		g.mapColumn("key", id,
 			`No column looks like a key. Libraries that store envelopes commonly send the id that they drew; "" sends none.`)
 	default:
 		g.add(columnEntry("key", "", "No column looks like a key, so records have none and are not ordered."))
 	}
-	g.mapOrOmit("headers", headers, "Each member of this JSON object becomes a header.")
+	if headers != nil && !headers.isOwn() && headers.isSerializedTwice() {
+		g.askToUnquote("headers", headers, `To send none of these headers, write "".`)
+	} else {
+		g.mapOrOmit("headers", headers, "Each member of this JSON object becomes a header.")
+	}
 	if c := g.pick(contentTypeNames, serves("content_type")); c != nil {
 		g.mapColumn("contentType", c, "Named like the payload's media type.")
 	}
 	g.guessTopic(topic)
 	g.guessHeaderColumns()
 	return key != nil, nil
+}
+
+func holdsHeaders(c *Column) bool {
+	return (serves("headers")(c) && holdsObjects(c)) || c.isSerializedTwice()
 }
 
 // holdsObjects reports whether each sampled value is a JSON object or stands for "no headers": [],
@@ -70,6 +80,10 @@ func (g *guesser) guessPayload(headers, key *Column) error {
 	if c == nil {
 		return g.askPayload()
 	}
+	if c.isSerializedTwice() {
+		g.askToUnquote("payload", c, "If consumers expect the string with its quotes, write "+scalar(c.Name)+".")
+		return nil
+	}
 	if question, sql := g.findEnvelope(c, headers, key); question != "" {
 		g.askColumn("payload", c.Name, fmt.Sprintf("%s To send the column as it is, write %s.", question, scalar(c.Name)), sql...)
 		return nil
@@ -79,7 +93,7 @@ func (g *guesser) guessPayload(headers, key *Column) error {
 }
 
 func holdsDocuments(c *Column) bool {
-	if c.isJSON() || c.Type == "bytea" {
+	if c.isJSON() || c.Type == "bytea" || c.isSerializedTwice() {
 		return true
 	}
 	isObject := func(v string) bool { return strings.HasPrefix(v, "{") }
@@ -131,7 +145,7 @@ func (g *guesser) guessHeaderColumns() {
 	}
 	g.add(e)
 	if traces := g.candidates(traceNames, serves(settings.RoleTraceContext)); len(traces) > 0 && g.own("traceparent") == nil {
-		g.taken[traces[0]] = true
-		g.add(Entry{Key: "tracing.contextColumn", Value: scalar(traces[0].Name), Why: "Relays send its trace context as headers."})
+		c := g.choose(traceNames, traces)
+		g.add(Entry{Key: "tracing.contextColumn", Value: scalar(c.Name), Why: "Relays send its trace context as headers.", column: c})
 	}
 }

@@ -101,7 +101,7 @@ func (g *guesser) findStatus(mark *Column) *Column {
 	if mark == nil {
 		found = slices.Concat(found, g.candidates(markNames, isCode, isFlag), g.candidates(waitingFlagNames, (*Column).isBoolean))
 	}
-	return g.take(found)
+	return g.choose(statusNames, where(found, func(c *Column) bool { return c == found[0] || len(statusValues(c)) > 0 }))
 }
 
 // findDue returns the column with the time from which a row may be sent, and whether the

@@ -60,11 +60,16 @@ func (g *guesser) requireStatus(s state) statuses {
 	e := columnEntry("status", ownPrefix+"status", "Only claims in rows wait for a due time, and they need a status column.")
 	e.Kind = Prerequisite
 	e.SQL = []string{g.addColumnSQL("status", "text NOT NULL DEFAULT 'READY' CHECK ("+ownPrefix+"status IN ('READY', 'SENT', 'FAILED'))")}
-	if s.mark != nil {
-		e.Why += " Stop the old publisher first."
+	switch {
+	case g.looksLikeClaim(s):
+		e.Kind, e.assumed, e.Value = Question, e.Value, unanswered
+		e.Why += fmt.Sprintf(" "+claimMark+" Stop the old publisher and run this, which has every row published. "+
+			"If the rows with that time are published already, set their %sstatus to SENT. Then suggest again.", scalar(s.mark.Name), ownPrefix)
+	case s.mark != nil:
+		e.Why += " Stop the old publisher first. Leave out the UPDATE if " + scalar(s.mark.Name) + " only means that a row is claimed."
 		e.SQL = []string{fmt.Sprintf("BEGIN; %s UPDATE %s SET %sstatus = 'SENT' WHERE %s IS NOT NULL; COMMIT;",
 			e.SQL[0], g.table.SQL(), ownPrefix, s.mark.sql())}
-	} else {
+	default:
 		e.Why += " Every row that the table has is then published."
 		if possible := g.possibleMarks(); len(possible) > 0 {
 			e.Why += " If one of these marks published rows, set their status to SENT: " + columnList(possible) + "."
@@ -98,6 +103,11 @@ var (
 func isStatusWord(value string) bool {
 	meanings := []names{readyWords, retryWords, claimedWords, sentWords, failedWords, closedWords}
 	return slices.ContainsFunc(meanings, func(n names) bool { return n.match(value) })
+}
+
+// statusValues returns the values of a column that could be statuses: such words, and codes.
+func statusValues(c *Column) []string {
+	return where(knownValues(c), func(v string) bool { return isStatusWord(v) || len(v) == 1 || c.isBoolean() })
 }
 
 // hasStatusWords reports whether a column's values look like statuses, whatever its name. One word
@@ -202,6 +212,8 @@ func (e statusEvidence) doubt(s statuses) string {
 	others := where(e.column.distinctValues(), func(v string) bool { return !s.has(v) && !e.isMarked(v) })
 	unknown := where(others, func(v string) bool { return !isStatusWord(v) })
 	waiting := where(others, func(v string) bool { return readyWords.match(v) || retryWords.match(v) })
+	isReady, isSent := func(row int) bool { return e.has(row, s.ready) }, func(row int) bool { return e.has(row, s.sent) }
+	isAnswered := e.column.isOwn() && e.g.looksLikeClaim(e.state) // requireStatus has asked.
 	switch {
 	case s.ready == "" && s.sent == "":
 		return "What do the values of this column mean?"
@@ -211,14 +223,16 @@ func (e statusEvidence) doubt(s statuses) string {
 		return "Which value does a published row have?"
 	case sentWords.match(s.ready) && !e.meansStored(s.ready), failedWords.match(s.ready), closedWords.match(s.ready):
 		return "The column's default does not sound like a row that waits."
-	case e.isMarked(s.ready):
+	case e.isMarked(s.ready) && !isAnswered:
 		return "Some rows with " + scalar(s.ready) + " look published by another column, and would be published again. Correct them first."
 	case len(unknown) > 0:
 		return "The meaning of " + valueList(unknown) + " is unknown, and relays ignore rows with any value but these four."
 	case len(waiting) > 0:
 		return "Rows with " + valueList(waiting) + " seem to wait too, but relays publish only one value."
-	case !e.column.isOwn() && e.g.looksUnused(e.state, func(row int) bool { return e.has(row, s.ready) }):
+	case !e.column.isOwn() && e.g.looksUnused(e.state, isReady):
 		return unusedMark + " Correct their status first."
+	case e.g.predatesMark(e.state, isReady, isSent):
+		return lateMark + " If so, correct their status first."
 	case e.column.hasNull() && e.state.mark == nil:
 		return "Some rows have NULL here, and relays never publish those. Give the column a default first."
 	case e.column.startsNull() && !slices.Contains(knownValues(e.column), s.ready):

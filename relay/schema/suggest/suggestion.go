@@ -25,6 +25,8 @@ type Entry struct {
 	Kind Kind
 	// assumed is the likely answer to a Question, which the preview of schema apply uses.
 	assumed string
+	// column is the existing column that the entry is about, or nil.
+	column *Column
 }
 
 // Kind says what an entry needs from the user.

@@ -29,7 +29,8 @@ func (g *guesser) guessTopic(given string) {
 	// A template needs no fallback topic, but works only if every row names its topic.
 	isAlwaysFilled := c != nil && (c.NotNull || c.isOwn())
 	if isAlwaysFilled && given == "" && !strings.ContainsAny(c.Name, "{}") {
-		g.add(Entry{Key: "topicFrom.template", Value: scalar("{" + c.Name + "}"), Why: "Each row seems to name its topic in this column."})
+		const why = "Each row seems to name its topic in this column."
+		g.add(Entry{Key: "topicFrom.template", Value: scalar("{" + c.Name + "}"), Why: why, column: c})
 		g.add(columnEntry("topic", "", "topicFrom names it."))
 		return
 	}
