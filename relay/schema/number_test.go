@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -102,4 +104,51 @@ func TestApplyAdoptsDebeziumTableWhileWriterGoesOn(t *testing.T) {
 	require.Equal(t, before, database.Query[uint32](t, d.Owner, file))
 	require.Zero(t, database.Query[int](t, d.Owner, "SELECT count(*) FROM pg_constraint WHERE conrelid = 'outbox'::regclass AND contype = 'c'"))
 	requireDrainedInOrder(t, d, int(last.Load()))
+}
+
+func TestApplyWritesNoPublishedRowAndLetsLaterRolesInsert(t *testing.T) {
+	t.Parallel()
+	const versions = "SELECT string_agg(xmin::text || ctid, ' ' ORDER BY id) FROM outbox WHERE sent_at IS NOT NULL"
+	d := newDebezium(t, publicOutbox, "; ALTER TABLE outbox ADD sent_at timestamptz")
+	d.Mapping.CreatedAt = "created_at"
+	database.Exec(t, d.Owner, insertRange(d), 1, 30)
+	database.Exec(t, d.Owner, "UPDATE outbox SET sent_at = now() WHERE payload::int <= 20")
+	before := database.Query[string](t, d.Owner, versions)
+	checker := ownerChecker(t, d, byShard)
+	_, report := apply(t, checker, false, d.Role)
+	require.Empty(t, report.Findings)
+	assert.Equal(t, before, database.Query[string](t, d.Owner, versions))
+
+	database.Exec(t, d.Owner, "GRANT INSERT ON outbox TO "+d.Role)
+	database.Exec(t, d.Connect(t, d.Role), insertRange(d), 31, 40)
+
+	database.Exec(t, d.Owner, "UPDATE outbox SET sent_at = NULL, created_at = to_timestamp(payload::int) WHERE sent_at IS NOT NULL")
+	require.NoError(t, checker.Check(t.Context()), "rows that are reset by hand stop no relay")
+	require.Empty(t, runPrintedFixes(t, d, byShard))
+	requireDrainedInOrder(t, d, 40)
+}
+
+func TestCheckNamesTheNumberThatAnORMWrites(t *testing.T) {
+	t.Parallel()
+	d := newDebezium(t, publicOutbox, "")
+	d.Mapping.CreatedAt = "created_at"
+	checker := ownerChecker(t, d, byKey)
+	apply(t, checker, false, d.Role)
+	database.Exec(t, d.Owner, insertRange(d), 1, 2)
+	database.Exec(t, d.Owner, "UPDATE outbox SET seq = 0")
+	const message = `column "seq", such as 0`
+	require.ErrorContains(t, checker.Check(t.Context()), message)
+
+	for _, state := range []string{"next_attempt_at = now()", "sent_at = now()"} {
+		database.Exec(t, d.Owner, "UPDATE outbox SET "+state)
+		report, err := checker.Monitor(t.Context())
+		require.NoError(t, err)
+		found := find(report, problem.SequenceUnverified)
+		require.NotNil(t, found, state)
+		require.Contains(t, found.Message, message)
+		require.Contains(t, found.Advice, "read-only")
+		require.NoError(t, checker.Check(t.Context()), "the warning stops no relay")
+	}
+	database.Exec(t, d.Owner, "UPDATE outbox SET created_at = now() - interval '61 min'")
+	require.Nil(t, find(checkAll(t, checker), problem.SequenceUnverified))
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
@@ -26,7 +28,7 @@ func TestInterruptedBackfillResumes(t *testing.T) {
 	database.Exec(t, d.Owner, alter+" ADD CONSTRAINT obstacle CHECK (payload::int <> 100) NOT VALID")
 	_, err := checker.Apply(t.Context(), schema.Changes{Show: func(string) {}})
 	require.ErrorContains(t, err, "obstacle")
-	require.Equal(t, 1000, database.Query[int](t, d.Owner, "SELECT count(seq) FROM "+d.Table.SQL()), "the first batch is committed")
+	require.Equal(t, 1000, database.Query[int](t, d.Owner, "SELECT count(*) FROM "+d.Table.SQL()+" WHERE seq <> $1", ddl.HistoryNumber), "the first batch is committed")
 	database.Exec(t, d.Owner, alter+" DROP CONSTRAINT obstacle")
 
 	for i, step := range []string{"NOT VALID", "VALIDATE", "SET NOT NULL"} {
@@ -43,6 +45,29 @@ func TestInterruptedBackfillResumes(t *testing.T) {
 	}
 	apply(t, checker, false, d.Role)
 	requireDrainedInOrder(t, d, 1203)
+}
+
+// Earlier builds added the column with NULL in all rows, and numbered the published ones too.
+func TestBackfillOfAnEarlierBuildResumes(t *testing.T) {
+	t.Parallel()
+	d := newDebezium(t, publicOutbox, "")
+	database.Exec(t, d.Owner, insertRange(d), 0, 30)
+	database.Exec(t, d.Owner, `CREATE SEQUENCE numbers; ALTER TABLE outbox ADD sent_at timestamptz, ADD seq bigint, ALTER seq SET DEFAULT nextval('numbers');
+		UPDATE outbox SET seq = payload::int - 31 WHERE payload::int > 20; UPDATE outbox SET sent_at = now() WHERE payload::int = 0`)
+	apply(t, ownerChecker(t, d, byShard), false, d.Role)
+	database.Exec(t, d.Owner, "DELETE FROM outbox WHERE sent_at IS NOT NULL")
+	requireDrainedInOrder(t, d, 30)
+}
+
+func TestApplyNumbersRowsThatRelaysMayGetLater(t *testing.T) {
+	t.Parallel()
+	d := newDebezium(t, publicOutbox, "; ALTER TABLE outbox ADD status text NOT NULL DEFAULT 'READY'")
+	d.Mapping = settings.PresetDebezium.Mapping()
+	d.Mapping.Filter.Column, d.Mapping.Filter.Values = "aggregateid", []string{"1", "2", "3"}
+	database.Exec(t, d.Owner, insertRange(d), 1, 4)
+	database.Exec(t, d.Owner, "UPDATE outbox SET status = (ARRAY['SENT', 'FAILED', 'unmapped', 'READY'])[payload::int]")
+	apply(t, ownerChecker(t, d, byKey), false, d.Role)
+	require.Equal(t, "SENT", database.Query[string](t, d.Owner, "SELECT string_agg(status, ' ') FROM outbox WHERE seq = $1", ddl.HistoryNumber))
 }
 
 func TestApplyAdoptsPartitionedDebeziumTable(t *testing.T) {

@@ -1,7 +1,7 @@
 CREATE SEQUENCE {{.Sequence}};
 ALTER SEQUENCE {{.Sequence}} OWNER TO {{.Owner}};
-{{- if .Writers}}
-GRANT USAGE ON SEQUENCE {{.Sequence}} TO {{.Writers}};
-{{- end}}
-ALTER TABLE {{.Table}} ADD COLUMN {{.Column}} bigint, ALTER {{.Column}} SET DEFAULT nextval({{.SequenceName}});
+-- Every role that may insert draws numbers, also one that is created later. USAGE cannot set them.
+GRANT USAGE ON SEQUENCE {{.Sequence}} TO PUBLIC;
+-- Existing rows get the first default without being written. Published rows keep it.
+ALTER TABLE {{.Table}} ADD COLUMN {{.Column}} bigint DEFAULT {{.HistoryNumber}}, ALTER {{.Column}} SET DEFAULT nextval({{.SequenceName}});
 ALTER SEQUENCE {{.Sequence}} OWNED BY {{.Table}}.{{.Column}};

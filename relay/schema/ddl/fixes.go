@@ -69,6 +69,10 @@ func AddColumns(f facts.Facts, names ...string) (statements []string) {
 	return statements
 }
 
+// HistoryNumber is the number of all rows that were already published when AddNumber added its
+// column. It is below every number that NumberOldRows gives, and JavaScript still reads it exactly.
+const HistoryNumber int64 = -1_000_000_000_000_000
+
 // AddNumber returns the statements that add and fill the column that orders events, and the name of
 // its new sequence. It uses a plain sequence, because adding an identity column would rewrite the
 // table.
@@ -78,37 +82,46 @@ func AddNumber(ctx context.Context, db *facts.Session, f facts.Facts) (statement
 	if err != nil {
 		return nil, "", err
 	}
-	type writers struct {
-		Owner  string
-		Others []string
-	}
-	roles, err := facts.QueryRow[writers](ctx, db, f.Render("check_writers", nil), f.TableOID())
+	table, err := facts.QueryRow[struct{ Owner string }](ctx, db, f.Render("check_owner", nil), f.TableOID())
 	add := renderFile("add_number.sql", facts.Fragments{
 		"Table": f.Table.SQL(), "Column": quoted(f.Mapping.Sequence), "Sequence": name.SQL(), "SequenceName": literal(name.SQL()),
-		"Owner": roles.Owner, "Writers": list(roles.Others),
+		"Owner": table.Owner, "HistoryNumber": HistoryNumber,
 	})
-	return append([]string{add}, Backfill(f.Outbox)...), name.SQL(), err
+	return append([]string{add}, Backfill(f)...), name.SQL(), err
 }
 
 // Backfill returns the statements that fill the column that orders events and make it NOT NULL.
 // They can be rerun after an interruption. A temporary CHECK constraint lets SET NOT NULL skip its
 // table scan, which would block writers.
-func Backfill(o facts.Outbox) []string {
-	m := o.Mapping
-	alter, column, check := "ALTER TABLE "+o.Table.SQL(), quoted(m.Sequence), quoted("relayfleet_numbered")
-	values := facts.Fragments{"Table": o.Table.SQL(), "Column": column, "ID": quoted(m.ID), "Created": "", "Partition": ""}
+func Backfill(f facts.Facts) []string {
+	alter, column, check := "ALTER TABLE "+f.Table.SQL(), quoted(f.Mapping.Sequence), quoted("relayfleet_numbered")
+	return []string{
+		NumberOldRows(f),
+		fmt.Sprintf("%s DROP CONSTRAINT IF EXISTS %s, ADD CONSTRAINT %[2]s CHECK (%s IS NOT NULL) NOT VALID;", alter, check, column),
+		fmt.Sprintf("%s VALIDATE CONSTRAINT %s;", alter, check),
+		fmt.Sprintf("%s ALTER %s SET NOT NULL;\n%[1]s DROP CONSTRAINT %[3]s;", alter, column, check),
+	}
+}
+
+// NumberOldRows returns the statement that numbers the unpublished rows that are older than the
+// column that orders events. It includes rows outside the filter or with an unmapped status,
+// because relays may get those later.
+func NumberOldRows(f facts.Facts) string {
+	m := f.Mapping
+	values := facts.Fragments{
+		"Table": f.Table.SQL(), "Column": quoted(m.Sequence), "ID": quoted(m.ID), "Created": "", "Partition": "",
+		"HistoryNumber": HistoryNumber, "NotPublished": f.Unpublished(),
+	}
+	if !m.ByShard() {
+		values["NotPublished"] = f.Status() + " IS DISTINCT FROM " + literal(m.Sent)
+	}
 	if m.CreatedAt != "" {
 		values["Created"] = quoted(m.CreatedAt)
 	}
 	if m.PartitionKey != "" {
 		values["Partition"] = quoted(m.PartitionKey)
 	}
-	return []string{
-		doBlock("backfill", values),
-		fmt.Sprintf("%s DROP CONSTRAINT IF EXISTS %s, ADD CONSTRAINT %[2]s CHECK (%s IS NOT NULL) NOT VALID;", alter, check, column),
-		fmt.Sprintf("%s VALIDATE CONSTRAINT %s;", alter, check),
-		fmt.Sprintf("%s ALTER %s SET NOT NULL;\n%[1]s DROP CONSTRAINT %[3]s;", alter, column, check),
-	}
+	return doBlock("backfill", values)
 }
 
 // Renumber moves the sequence above the highest number. It gives new numbers to all unpublished
@@ -143,6 +156,20 @@ func MarkPublished(f facts.Facts, condition string) string {
 	}
 	return fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s;", f.Target(), quoted(m.SentAt), shape.Stamp(m.SentAt),
 		facts.And(shape.IsUnset(m.SentAt), notFailed, f.Filter(), condition))
+}
+
+// SkipExistingRows returns the statements that mark all existing rows as published. The last one
+// also records that choice, in the same transaction, so that a second run skips no further rows.
+func SkipExistingRows(f facts.Facts) []string {
+	m, record := f.Mapping, "\n"+RecordAdoption(f, facts.SkipRows)
+	sharesColumns := f.Relation.IsPartition || (len(f.Relation.Children) > 0 && !f.Relation.Partitioned)
+	marksEveryRow := f.Filter() == "" && !f.HasColumn(m.FailedAt) && !sharesColumns
+	if !f.IsPlanned(m.SentAt) || !marksEveryRow {
+		return append(AddColumns(f, m.SentAt), MarkPublished(f, "")+record)
+	}
+	// The default of a new column marks the rows without writing them.
+	const add = "ALTER TABLE %s ADD COLUMN %s timestamptz DEFAULT statement_timestamp(), ALTER %[2]s SET DEFAULT NULL;"
+	return []string{fmt.Sprintf(add, f.Table.SQL(), quoted(m.SentAt)) + record}
 }
 
 // CreateIndexes returns the statements for each wanted index. They replace an invalid index of the

@@ -101,9 +101,9 @@ func (f Facts) Status() string { return f.Layout.Columns.Comparable(f.Mapping.St
 // not count dead or uncommitted rows.
 const samplePages = 1000
 
-// sample returns a FROM item that reads about samplePages pages: all of a small table, and always
+// Sample returns a FROM item that reads about samplePages pages: all of a small table, and always
 // the same pages of a large one.
-func (f Facts) sample() string {
+func (f Facts) Sample() string {
 	var pages int64
 	for _, l := range f.Leaves {
 		pages += l.Pages
@@ -117,7 +117,7 @@ func (f Facts) Source() string {
 	switch {
 	case len(f.Planned) > 0:
 	case f.Caller.IsPeriodic():
-		return f.sample()
+		return f.Sample()
 	default:
 		return f.Target()
 	}

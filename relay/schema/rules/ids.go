@@ -119,7 +119,7 @@ func RisingNumber(f facts.Facts) []Finding {
 		// The sequence itself keeps the order, so only the column has to be finished.
 		found.Advice, found.additive = "number the remaining rows and forbid NULL; schema apply does it while writers go on", true
 		if canBackfill(f) {
-			found.Statements = ddl.Backfill(f.Outbox)
+			found.Statements = ddl.Backfill(f)
 		}
 	case sequence.Increment > 0 && (sequence.Cache > 1 || sequence.Cycles):
 		// The sequence counts upwards, but caching or cycling hands out numbers out of order.
@@ -131,11 +131,11 @@ func RisingNumber(f facts.Facts) []Finding {
 	return []Finding{found}
 }
 
-// canBackfill says whether a backfill can find each row by its id. Other findings say why it
-// cannot.
+// canBackfill says whether a backfill can find each row by its id, and tell whether it is
+// published. Other findings say why it cannot.
 func canBackfill(f facts.Facts) bool {
 	m := f.Mapping
-	return f.Usable(m.ID, m.PartitionKey, m.CreatedAt) && hasUniqueID(f)
+	return f.Usable(m.ID, m.PartitionKey, m.CreatedAt, m.Status, m.SentAt) && hasUniqueID(f)
 }
 
 // SequenceOrder blocks while the sequence may break the order of keys, and reports only the first
@@ -216,26 +216,84 @@ func isSequenceBehind(ctx context.Context, db *facts.Session, f facts.Facts) (bo
 	return db.Search(ctx, behind)
 }
 
-// repeatedNumbers blocks if unpublished rows share a number. If the column is not unique, a
-// restarted sequence can catch up by itself, and sequenceBehind then no longer notices it.
+// repeatedNumbers blocks if waiting rows share a number. If the column is not unique, a restarted
+// sequence can catch up by itself, and sequenceBehind then no longer notices it. Other repeated
+// numbers only get a warning.
 func repeatedNumbers(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	if !f.Use.Order.ByKey || !numbersMayRepeat(f.Mapping) {
 		return nil, nil
 	}
-	if repeated, err := db.Search(ctx, f.Render("check_duplicate_numbers", nil)); !repeated {
+	number, err := findRepeatedNumber(ctx, db, f, nil)
+	switch {
+	case err != nil:
 		return nil, err
+	case number == nil:
+		return recentlyRepeatedNumbers(ctx, db, f)
+	case *number == ddl.HistoryNumber:
+		return []Finding{repeatedNumberWarning(f, *number)}, nil
 	}
 	found := Finding{
 		Code: problem.SequenceBehind, Severity: Blocking, Details: []string{"sequence"}, Advice: renumberByHand,
-		Message: fmt.Sprintf("unpublished rows have the same number in column %s: its sequence was restarted or not restored",
-			quoted(f.Mapping.Order())),
+		Message: fmt.Sprintf("unpublished rows have the same number in column %s, such as %d: %s",
+			quoted(f.Mapping.Order()), *number, causesOfRepeats),
 	}
 	possible, err := canRenumber(ctx, db, f)
 	if possible && renumbersAll(f.Mapping) {
 		found.Advice = "renumber the unpublished rows in the order of their creation; writers wait meanwhile"
 		found.Statements = []string{ddl.Renumber(f, true)}
 	}
+	found.Advice = declareReadOnly + "; then " + found.Advice
 	return []Finding{found}, err
+}
+
+const (
+	causesOfRepeats = "the application writes the column, or its sequence was restarted or not restored"
+	declareReadOnly = "if your ORM's model has the column, declare it read-only"
+)
+
+// recentlyRepeatedNumbers warns of a repeated number among the delayed and FAILED rows, and those
+// of the last hour. While relays keep up, a check seldom finds two rows waiting.
+func recentlyRepeatedNumbers(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+	m, condition := f.Mapping, f.Unpublished()
+	takesAnyNumber := m.Order() != m.ID && !f.Column(m.Order()).Identity
+	if !takesAnyNumber || f.Caller.IsWaiting || len(f.Planned) > 0 {
+		return nil, nil
+	}
+	if m.CreatedAt != "" {
+		condition = fmt.Sprintf("(%s OR (%s > statement_timestamp() - interval '1 hour' AND %s <> %d))",
+			condition, f.Layout.Columns.Time(m.CreatedAt), quoted(m.Order()), ddl.HistoryNumber)
+	}
+	number, err := findRepeatedNumber(ctx, db, f, facts.Fragments{"Table": f.Sample(), "Waiting": facts.And(condition, f.Filter())})
+	if number == nil {
+		return nil, err
+	}
+	return []Finding{repeatedNumberWarning(f, *number)}, nil
+}
+
+// findRepeatedNumber returns nil if no number is repeated, or if the search times out.
+func findRepeatedNumber(ctx context.Context, db *facts.Session, f facts.Facts, among facts.Fragments) (*int64, error) {
+	found, err := facts.QueryRow[struct{ Number *int64 }](ctx, db, f.Render("check_duplicate_numbers", among))
+	if isTimeout(err) {
+		return nil, nil
+	}
+	return found.Number, err
+}
+
+func repeatedNumberWarning(f facts.Facts, number int64) Finding {
+	found := Finding{
+		Code: problem.SequenceUnverified, Severity: Warning, Details: []string{"sequence"},
+		Message: fmt.Sprintf("rows have the same number in column %s, such as %d, so their events may be out of order: ",
+			quoted(f.Mapping.Order()), number),
+	}
+	if number != ddl.HistoryNumber {
+		found.Message += causesOfRepeats
+		found.Advice = declareReadOnly + "; the warning ends when those rows are published and an hour old"
+		return found
+	}
+	found.Message += "they were published before the column was added, and are to be published again"
+	found.Advice = "if their order matters, suspend the fleet and number them"
+	found.Statements = []string{ddl.NumberOldRows(f)}
+	return found
 }
 
 // numbersMayRepeat says whether two rows can have the same number in the column that orders events.
