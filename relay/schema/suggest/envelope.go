@@ -101,17 +101,29 @@ func (g *guesser) unpackSQL(payload *Column) (sql []string) {
 	default:
 		sql = append(sql, g.generatedSQL("payload", "json", member("->", body), payload))
 	}
-	headers = commonMember(payload, headerNames)
+	whole := preferWholeValues(payload)
+	headers, topic = commonMember(whole, headerNames), commonMember(whole, topicMembers)
 	if headers != "" {
 		sql = append(sql, g.generatedSQL("headers", "json", member("->", headers), payload))
 	}
-	if key := commonMember(payload, keyNames); key != "" {
+	if key := commonMember(whole, keyNames); key != "" {
 		sql = append(sql, g.generatedSQL("key", "text", member("->>", key), payload))
 	}
 	if topic != "" {
 		sql = append(sql, g.generatedSQL("topic", "text", member("->>", topic), payload))
 	}
 	return sql
+}
+
+// preferWholeValues returns the column without the sampled values that were cut, unless all were.
+// Such a value lacks the members that follow a long body.
+func preferWholeValues(c *Column) *Column {
+	whole := *c
+	whole.Sample = where(c.Sample, func(v *string) bool { return v != nil && len(*v) < maxValueLength })
+	if len(whole.Sample) == 0 {
+		return c
+	}
+	return &whole
 }
 
 // keyInHeadersSQL returns the DDL of two generated columns: the key, taken from the headers, and a
