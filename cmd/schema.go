@@ -131,6 +131,7 @@ column in batches, and for --existing-rows skip.`,
 			case !missing:
 				fmt.Fprintln(c.ErrOrStderr(), "nothing is missing")
 			}
+			left.NoteUnpublishedColumns(changes.Note)
 			return nil
 		},
 	}
@@ -174,6 +175,7 @@ func writeReport(w io.Writer, format string, r schema.Report) error {
 			fmt.Fprintf(&text, "    %s\n", strings.ReplaceAll(strings.TrimSpace(statement), "\n", "\n    "))
 		}
 	}
+	r.NoteUnpublishedColumns(func(sentence string) { fmt.Fprintf(&text, "\n%s: %s\n", schema.Info, sentence) })
 	_, err := io.WriteString(w, text.String())
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -123,15 +122,17 @@ func (r *Relay) applySchema(ctx context.Context, db *postgres.DB) error {
 	if err := r.refuseExistingRows(ctx, db, checker); err != nil {
 		return err
 	}
+	note := func(sentence string) { r.log.Info("about the table", "note", sentence) }
 	left, err := checker.Apply(ctx, schema.Changes{
 		Payload: CreatedPayload, OwnSchema: true,
 		KeepTriggers: true, // Adding a trigger would wait for a lock on a table in use.
 		Show:         r.logStatement,
-		Note:         func(sentence string) { r.log.Info("about the table", "note", sentence) },
+		Note:         note,
 		Warn:         func(p report.Publication) { r.log.Warn("subscribers need the same DDL", "note", p.Warning()) },
 	})
 	switch {
 	case err == nil:
+		left.NoteUnpublishedColumns(note)
 		err = blockingFindings(left)
 	case postgres.Classify(err).Code == problem.PermissionDenied && checker.Check(ctx) == nil:
 		// The role may not alter the table, but relays can use it as it is. The schema check logs
@@ -169,10 +170,11 @@ func (r *Relay) refuseExistingRows(ctx context.Context, db *postgres.DB, checker
 		r.settings.Table.Schema, r.settings.Table.Name)}
 }
 
-// mayHavePublishedRows reports whether the table has rows but lacks the relay's columns.
+// mayHavePublishedRows reports whether the table is new to relays, and has rows but lacks their
+// columns.
 func mayHavePublishedRows(ctx context.Context, db *postgres.DB, checker *schema.Checker, table outbox.Table) (bool, error) {
 	found, err := checker.CheckAll(ctx)
-	if err != nil || !slices.ContainsFunc(found.Findings, func(f schema.Finding) bool { return f.Code == problem.ColumnsMissing }) {
+	if err != nil || !found.NeedsChoiceOfRows() {
 		return false, err
 	}
 	return outbox.HasRows(ctx, db, table)

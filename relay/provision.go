@@ -150,6 +150,7 @@ func applyAsOwner(ctx context.Context, s settings.Settings, db *postgres.DB, cha
 		}
 	}
 	left, err := checker.Apply(ctx, changes)
+	left.NoteUnpublishedColumns(changes.Note)
 	return cmp.Or(err, left.Refusal(), schema.Blocks(left.Findings))
 }
 

@@ -78,7 +78,7 @@ func newChecker(s settings.Settings, db *postgres.DB, m outbox.Mapping) *schema.
 func useOf(s settings.Settings) schema.Use {
 	status := s.Mapping.Columns.Status
 	return schema.Use{
-		Preset: string(s.Mapping.Preset), OmitsStatus: status != nil && *status == "",
+		Preset: string(s.Mapping.Preset), Topic: s.Topic, OmitsStatus: status != nil && *status == "",
 		Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: s.Database.Pooling,
 		WakeTrigger: s.WakeUp.Mode == settings.WakeUpAuto, ExactlyOnce: s.Delivery == settings.ExactlyOnce,
 		ProtectsDestination: s.Destination.IsProtected(),

@@ -22,6 +22,7 @@ var adviceBySpec = map[problem.Dependency]map[problem.Code]func(spec *v1alpha1.O
 		problem.PoolingMismatch:      shardsNeedSession,
 	},
 	problem.Schema: {
+		problem.ColumnsMissing:   unmappedRecord,
 		problem.ColumnsMistyped:  mistypedSequenceOrFilter,
 		problem.PermissionDenied: unreadableSequence,
 	},
@@ -124,6 +125,24 @@ func shardsNeedSession(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return ""
 	}
 	return uriSource(spec) + " points to a pooler in transaction mode, but " + sessionRemedy + "; " + problem.PoolingStays
+}
+
+// unmappedRecord explains why a provisioning Job has not added a column for a part of the record.
+func unmappedRecord(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	if !slices.Contains(details, problem.DetailRecordUnmapped) {
+		return ""
+	}
+	var fields, candidates []string
+	for _, detail := range details {
+		if name, isCandidate := strings.CutPrefix(detail, problem.DetailCandidatePrefix); isCandidate {
+			candidates = append(candidates, name)
+		} else if detail != problem.DetailRecordUnmapped {
+			fields = append(fields, strings.NewReplacer("_at", "At", "_type", "Type").Replace(detail))
+		}
+	}
+	return fmt.Sprintf("table %s was not changed, because its columns%s may hold what the mapping looks for under another name: "+
+		`in spec.mapping.columns, set%s to the right column, or to "" if it is optional and there is none`,
+		TableName(spec), columnList(candidates), columnList(fields))
 }
 
 func mistypedSequenceOrFilter(spec *v1alpha1.OutboxRelaySpec, details []string) string {

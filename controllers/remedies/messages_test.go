@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -94,4 +95,12 @@ func TestFullDiskIsNamedInBothConditions(t *testing.T) {
 		Code: problem.RowsNotServed, Cause: problem.DatabaseFailed, Dependency: string(problem.Database), Details: details,
 	})
 	require.Contains(t, message, "enlarge it or free space")
+}
+
+func TestJobThatRefusesToInventColumnsNamesTheCandidates(t *testing.T) {
+	t.Parallel()
+	details := backlog.ClampDetails([]string{problem.DetailRecordUnmapped, "key", "content_type", "candidate_AggregateId", "candidate_mime_type"})
+	remedy := Provision(&v1alpha1.OutboxRelaySpec{}, report.ProvisionFailure{Step: report.StepTable, Code: problem.ColumnsMissing, Details: details})
+	require.Equal(t, "ColumnsMissing", remedy.Reason)
+	require.Regexp(t, `its columns AggregateId, mime_type may hold .* set contentType, key to the right column, or to ""`, remedy.Message)
 }

@@ -215,6 +215,8 @@ var (
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {table} lacks columns{columns}: " +
 			"relayfleet schema check shows which ones to add, and which ones you can turn off in spec.mapping",
+		Variants: []Variant{{DetailMarkLost, "table {table} has lost the column that marks its published rows, " +
+			"and adding it empty would publish them again: relayfleet schema check prints the SQL that restores it"}},
 		Meaning: "A mapped column does not exist. `schema check` shows which columns `schema apply` can add, and which are optional.",
 		Action:  "Run `relayfleet schema apply`, or correct `spec.mapping`. To do without an optional column, map it to `\"\"`.",
 	})

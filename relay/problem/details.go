@@ -32,6 +32,12 @@ const (
 	DetailCrashes = "crashes"
 	// DetailJournal: the problem is with the table relayfleet_journal.
 	DetailJournal = "journal"
+	// DetailMarkLost marks a ColumnsMissing of a served table that has lost its column sentAt.
+	DetailMarkLost = "markLost"
+	// DetailRecordUnmapped marks a ColumnsMissing whose columns are not added, because existing ones
+	// may hold their part of the record. DetailCandidatePrefix precedes the name of each of those.
+	DetailRecordUnmapped  = "recordUnmapped"
+	DetailCandidatePrefix = "candidate_"
 	// DetailDelete: the missing grant is DELETE.
 	DetailDelete = "delete"
 	// DetailConstraint: a CHECK or a rule refuses a write.

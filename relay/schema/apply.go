@@ -204,6 +204,9 @@ func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string
 	if choice == SkipRows { // The mark and the record are one transaction, so that a second run skips no further rows.
 		return slices.Concat(statements, ddl.AddColumns(f, f.Mapping.SentAt), []string{ddl.MarkPublished(f, "") + "\n" + record}), nil
 	}
+	if choice == PublishRows { // A recorded choice without the column means that the column was lost.
+		statements = append(statements, ddl.AddColumns(f, f.Mapping.SentAt)...)
+	}
 	return append(statements, record), nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/schema/rules"
+	"github.com/relayfleet/relayfleet/relay/schema/suggest"
 )
 
 // checkTimeout limits one run of all checks.
@@ -199,6 +200,7 @@ func (c *Checker) checkEssentials(ctx context.Context, r *run) {
 
 	r.read(ctx, facts.ReadDefinition)
 	r.judge(rules.OtherPreset(r.changes.ExistingRows != ""), rules.FilterValues)
+	r.read(ctx, suggest.ReadRecordColumns)
 	if c.outbox.Mapping.ByShard() {
 		checkDefinitionByShard(ctx, r)
 	} else {
@@ -225,6 +227,9 @@ func checkDefinitionByShard(ctx context.Context, r *run) {
 		r.ask(ctx, rules.History)
 	}
 	r.ask(ctx, rules.Columns)
+	if r.changes.ExistingRows == SkipRows {
+		r.ask(ctx, rules.RepeatedSkip)
+	}
 	r.judge(rules.RisingNumber, rules.StateColumns, rules.CrashTable, rules.Journal, rules.DeleteGrant, rules.SelectGrant)
 	r.ask(ctx, rules.UniqueID, rules.NullableID, rules.StateConstraints)
 }
@@ -343,7 +348,12 @@ func (c *Checker) run(ctx context.Context, caller facts.Caller, steps func(conte
 	if r.err != nil {
 		return Report{}, c.db.HandleError(r.err)
 	}
-	return Report{Server: r.facts.Server, Findings: r.findings}, nil
+	isAdopted := r.facts.IsServed() || r.facts.Adoption.IsChosen()
+	hasMark := r.facts.HasColumn(r.facts.Mapping.SentAt)
+	return Report{
+		Server: r.facts.Server, Findings: r.findings,
+		UnpublishedColumns: rules.UnpublishedColumns(r.facts), knowsPublishedRows: isAdopted && hasMark,
+	}, nil
 }
 
 func (r *run) read(ctx context.Context, stage facts.Stage) {

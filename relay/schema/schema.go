@@ -63,6 +63,31 @@ const (
 type Report struct {
 	Server   Server    `json:"server"`
 	Findings []Finding `json:"findings"`
+	// UnpublishedColumns are the application's columns that reach no record. They are no finding,
+	// because most tables leave some out on purpose.
+	UnpublishedColumns []string `json:"unpublishedColumns,omitempty"`
+
+	// knowsPublishedRows says that relays have adopted the table, and that it still has their mark.
+	knowsPublishedRows bool
+}
+
+// NeedsChoiceOfRows says whether Apply would add columns to a table whose rows, if it has any,
+// another program may have published.
+func (r Report) NeedsChoiceOfRows() bool {
+	addsColumns := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == problem.ColumnsMissing && f.IsAdditive() })
+	return addsColumns && !r.knowsPublishedRows
+}
+
+// NoteUnpublishedColumns calls note with a sentence about UnpublishedColumns, if there are any.
+func (r Report) NoteUnpublishedColumns(note func(sentence string)) {
+	var names []string
+	for _, name := range r.UnpublishedColumns {
+		names = append(names, sqlstore.Quoted(name))
+	}
+	if len(names) > 0 && note != nil {
+		note("these columns reach no record: " + strings.Join(names, ", ") +
+			"; if consumers need one, name it in mapping.columns or mapping.headers")
+	}
 }
 
 // Refusal returns the first blocking finding that Apply cannot fix, as an *problem.Problem; nil

@@ -85,6 +85,8 @@ func TestExistingTables(t *testing.T) {
 		"binary envelope": testBinaryEnvelope, "table names": testTableNames, "resource": testResource, "large table": testLargeTable, "guide": testGuide,
 		"publisher required": testPublisherRequired, "abbreviated boolean": testAbbreviatedBoolean, "harmless columns": testHarmlessColumns,
 		"wider filter": testWiderFilter, "table variable": testTableVariable, "wake-up trigger": testWakeTrigger,
+		"key is not invented": testKeyIsNotInvented, "other parts are not invented": testOtherPartsAreNotInvented,
+		"lost mark": testLostMarkIsRestoredByTheUser, "other repairs": testOtherRepairsStayAutomatic,
 	}
 	for _, s := range effort.EveryNth(8, shapes) {
 		tests[s.file] = s.test

@@ -1,8 +1,11 @@
 package facts
 
 import (
+	"slices"
+
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // These states say how far relays have come in adopting an existing table. They matter because
@@ -40,6 +43,32 @@ func (f Facts) IsServed() bool {
 	// Relays that record no adoption still show in the statistics: each sample of the backlog
 	// scans the index of retries once per shard.
 	return f.Adoption.State == "" && relayIndex(f, "due").Scans >= shards.Count
+}
+
+// WasServed says whether relays have served a table that lacks some of their columns. Unlike
+// IsServed, it also works for claims in rows, and after a migration has dropped the crash table.
+// The user's choice counts too, because relays do not overwrite that record.
+func (f Facts) WasServed() bool {
+	hasLostRecord := f.HasLostColumn && f.Adoption.State == ""
+	return f.IsServed() || f.Adoption.IsChosen() || hasLostRecord
+}
+
+// MissingRecordParts returns the roles of the Kafka record's parts, such as "key", for which Apply
+// could add a column to a table that relays have not served.
+func (f Facts) MissingRecordParts() (roles []string) {
+	if f.WasServed() {
+		return nil
+	}
+	parts := []string{"key", "topic", "headers", "content_type"}
+	if f.Use.Preset != string(settings.PresetDebezium) { // Its records have no header created-at.
+		parts = append(parts, "created_at")
+	}
+	for _, mapped := range f.Mapping.MappedColumns() {
+		if f.IsPlanned(mapped.Column) && slices.Contains(parts, mapped.Role) {
+			roles = append(roles, mapped.Role)
+		}
+	}
+	return roles
 }
 
 // IsUnused says whether there is no sign that relays have used the table. Checks must then not scan

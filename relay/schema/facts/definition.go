@@ -31,6 +31,9 @@ type Definition struct {
 	Constraints []Constraint
 	// InvalidFilterValues are the values of the mapping's filter that the column's type refuses.
 	InvalidFilterValues []string
+	// HasLostColumn says that the table has been prepared for relays, and has had a column dropped. It
+	// is read only if a column is missing, or for Apply.
+	HasLostColumn bool
 
 	// WithoutReplicaIdentity, UpdateRules and Adoption are read only for claims by shard.
 	WithoutReplicaIdentity []PublishedTable
@@ -100,6 +103,12 @@ func ReadDefinition(ctx context.Context, db *Session, f Facts) (_ Facts, err err
 		return f, err
 	}
 	f = WithPlannedColumns(f)
+	if len(f.Planned) > 0 || f.Caller.IsOwner {
+		f.HasLostColumn, err = db.QueryBool(ctx, f.Render("check_lost_column", nil), f.TableOID())
+		if err != nil {
+			return f, err
+		}
+	}
 	f.InvalidFilterValues, err = invalidFilterValues(ctx, db, f)
 	if err != nil || !f.Mapping.ByShard() {
 		return f, err

@@ -47,6 +47,10 @@ type Facts struct {
 	// Definition holds the columns, indexes and constraints. ReadDefinition fills it.
 	Definition
 
+	// SuggestedColumns are the columns that schema suggest would take for MissingRecordParts, by
+	// role. Package suggest reads them.
+	SuggestedColumns map[string]string
+
 	// ValidStatuses and InvalidStatuses are read by ReadStatuses: the mapped statuses that the
 	// column's type accepts, and the others.
 	ValidStatuses, InvalidStatuses []string
@@ -128,6 +132,8 @@ type Use struct {
 	Pooling settings.Pooling
 	// Preset names the preset that the mapping is based on.
 	Preset string
+	// Topic is the topic of the settings, or empty.
+	Topic string
 	// OmitsStatus says that the settings map the status column to "", which asks for claims by shard
 	// on any table.
 	OmitsStatus bool

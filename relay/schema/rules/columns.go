@@ -19,7 +19,7 @@ func Columns(ctx context.Context, db *facts.Session, f facts.Facts) (all []Findi
 		found := Finding{Code: mismatch.Code, Severity: Blocking, Details: mismatch.Details, Message: mismatch.Error()}
 		switch mismatch.Code {
 		case problem.ColumnsMissing:
-			found, err = withNumber(ctx, db, f, adviseMissing(f, found))
+			found, err = judgeMissing(ctx, db, f, found)
 			if err != nil {
 				return nil, err
 			}
@@ -33,10 +33,26 @@ func Columns(ctx context.Context, db *facts.Session, f facts.Facts) (all []Findi
 	return all, nil
 }
 
-func adviseMissing(f facts.Facts, found Finding) Finding {
+// judgeMissing decides whether Apply may add the missing columns, and completes their finding.
+func judgeMissing(ctx context.Context, db *facts.Session, f facts.Facts, found Finding) (Finding, error) {
+	if isLost, err := hasLostMark(ctx, db, f); isLost || err != nil {
+		return adviseLostMark(f, found), err
+	}
+	candidates := recordCandidates(f)
+	if len(candidates) > 0 && f.Caller.IsOwner {
+		found.Details = candidateDetails(f, candidates)
+	}
+	return withNumber(ctx, db, f, adviseMissing(f, found, candidates))
+}
+
+func adviseMissing(f facts.Facts, found Finding, candidates map[string][]string) Finding {
 	var added, required, optional, advice []string
 	for _, mapped := range f.Mapping.MappedColumns() {
 		if f.HasColumn(mapped.Column) {
+			continue
+		}
+		if names := candidates[mapped.Role]; len(names) > 0 {
+			advice = append(advice, adviseCandidates(f.Mapping, mapped, names))
 			continue
 		}
 		if !f.IsPlanned(mapped.Column) {
@@ -63,7 +79,8 @@ func adviseMissing(f facts.Facts, found Finding) Finding {
 	if len(optional) > 0 {
 		advice = append(advice, "to do without a column, set "+list(optional))
 	}
-	found.Advice, found.Statements, found.additive = strings.Join(advice, "; "), ddl.AddColumns(f, added...), len(required) == 0
+	found.Advice, found.Statements = strings.Join(advice, "; "), ddl.AddColumns(f, added...)
+	found.additive = len(required) == 0 && len(candidates) == 0
 	return found
 }
 

@@ -21,6 +21,9 @@ func History(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, 
 	if len(markers) == 0 {
 		return nil, err
 	}
+	if isLost, err := hasLostMark(ctx, db, f); isLost || err != nil { // No choice helps then, and Columns has the fix.
+		return nil, err
+	}
 	found := historyFinding(f, markers)
 	switch {
 	case f.Caller.IsWaiting: // A blocked relay logs only the message, so add the advice to it.
@@ -241,9 +244,14 @@ func hasUnmarkedRow(ctx context.Context, db *facts.Session, f facts.Facts, condi
 
 // isEnvelope says whether the payload or the headers are generated from the column.
 func isEnvelope(f facts.Facts, name string) bool {
-	return slices.ContainsFunc([]facts.Column{f.Column(f.Mapping.Payload), f.Column(f.Mapping.Headers)}, func(c facts.Column) bool {
-		words := sqlWord.FindAllString(c.Default, -1)
-		return c.Generated && (slices.Contains(words, name) || slices.Contains(words, quoted(name)))
+	return isGeneratedFrom(f, f.Mapping.Payload, name) || isGeneratedFrom(f, f.Mapping.Headers, name)
+}
+
+// isGeneratedFrom says whether the named column is generated from the column source.
+func isGeneratedFrom(f facts.Facts, name, source string) bool {
+	c := f.Column(name)
+	return c.Generated && slices.ContainsFunc(sqlWord.FindAllString(c.Default, -1), func(word string) bool {
+		return word == source || word == quoted(source)
 	})
 }
 

@@ -1,0 +1,60 @@
+package rules
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+)
+
+// hasLostMark says whether the column that marks published rows has vanished from a table that may
+// still hold such rows. Nothing else tells them from waiting ones, so only the user can restore it.
+func hasLostMark(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
+	keepsMarkedRows := !f.DeletesAtOnce() || f.Adoption.State == facts.SkipRows
+	lacksMark := f.Mapping.ByShard() && f.IsPlanned(f.Mapping.SentAt)
+	if !lacksMark || !keepsMarkedRows || !f.WasServed() {
+		return false, nil
+	}
+	hasRows, err := facts.HasRow(ctx, db, f, "true")
+	return hasRows, facts.UnlessDenied(err)
+}
+
+// adviseLostMark replaces the fix for missing columns. Its SQL is part of the advice, because it
+// cannot run before the user has chosen a point.
+func adviseLostMark(f facts.Facts, found Finding) Finding {
+	m := f.Mapping
+	isWaiting, point := "POINT", "a condition that holds for the oldest row that was not published, and for all later rows"
+	for _, name := range []string{m.CreatedAt, m.Order()} {
+		if f.HasColumn(name) {
+			isWaiting = "(" + quoted(name) + " < 'POINT') IS NOT TRUE"
+			point = "the " + quoted(name) + " of the oldest row that was not published"
+			break
+		}
+	}
+	found.Details = append([]string{problem.DetailMarkLost}, found.Details...)
+	found.Message += ". Relays have served this table, and without " + quoted(m.SentAt) + " they cannot tell which rows are published"
+	found.Advice = fmt.Sprintf("if the column has another name, correct mapping.columns.sentAt. Otherwise restore it with the SQL below, "+
+		"and then run schema apply for the rest. Replace POINT with %s, whether it was waiting or FAILED. "+
+		"Too early a point only repeats events, but too late a point loses them:\n    %s", point, ddl.RestoreMark(f, isWaiting))
+	return found
+}
+
+// RepeatedSkip refuses to skip the existing rows after a migration has dropped the table that
+// records this choice. The flag may be left over in a script, and the rows may be waiting events.
+func RepeatedSkip(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+	hasLostChoice := f.HasLostColumn && !f.Crashes().Exists && !f.IsServed()
+	if !hasLostChoice || !f.Usable(f.Mapping.SentAt, f.Mapping.FailedAt, f.Mapping.Filter.Column) {
+		return nil, nil
+	}
+	if hasRows, err := facts.HasRow(ctx, db, f, f.Unmarked()); !hasRows {
+		return nil, err
+	}
+	return []Finding{{
+		Code: problem.StatusUnmapped, Severity: Blocking, Details: []string{"status"},
+		Message: "the table has been prepared for relays before, but " + f.Crashes().Name +
+			" is missing, so skipping its rows could lose events that are waiting",
+		Advice: "set " + quoted(f.Mapping.SentAt) + " in the rows that must not be published, and choose --existing-rows publish",
+	}}, nil
+}
