@@ -15,7 +15,7 @@ CHECKS=(
 	upgrades/{relays,cluster}
 	versions_1/postgres{15,16,17,19}
 	versions_2/{kafka33,kafka36,kafka44,kubernetes133,kubernetes137}
-	ecosystem/{debezium,schema_registry,addons,gitops,cloudnativepg}
+	ecosystem/{debezium,libraries,schema_registry,addons,gitops,cloudnativepg}
 	manual/{local,cluster,examples,screenshots,make_targets}
 	safeguards_1/mutations
 	safeguards_2/{races,fuzz}
@@ -150,6 +150,11 @@ versions_2/kubernetes137() {
 	ln -sf server "$assets/etcd"
 	ln -sf "$(hack/fetch kubernetes)/kubectl" "$assets"
 	KUBEBUILDER_ASSETS=$assets go_test -tags verify ./controllers/suite
+}
+
+ecosystem/libraries() {
+	need_jdk
+	slow_tests
 }
 
 ecosystem/schema_registry() {

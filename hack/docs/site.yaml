@@ -65,6 +65,7 @@ nav:
 - Migrate:
   - guides/from-debezium.md
   - guides/existing-tables.md
+  - guides/libraries.md
   - guides/claims-in-rows.md
 - Operate:
   - operations/install.md

@@ -37,6 +37,7 @@ func TestGuidesQuoteTheExamples(t *testing.T) {
 		"writing/alembic":    {"python/migrations/env.py"},
 		"writing/push":       {"node/drizzle.config.ts"},
 		"writing/sequence":   {"node/schema.ts"},
+		"libraries/modulith": {"modulith/src/main/java/shop/OutboxWriter.java"},
 		"consuming/handle":   {"python/consumer.py"},
 	} {
 		var code strings.Builder

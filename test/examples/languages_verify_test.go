@@ -31,7 +31,7 @@ func TestTypes(t *testing.T) {
 // returns that folder.
 func libraries(t *testing.T, manifest string, commands ...[]string) string {
 	t.Helper()
-	content, language := read(t, sources+manifest), filepath.Dir(manifest)
+	content, language := read(t, manifest), filepath.Base(filepath.Dir(manifest))
 	sum := sha256.Sum256([]byte(content))
 	dir, err := service.Cached(t.Context(), fmt.Sprintf("examples-%s-%x", language, sum[:4]), func(ctx context.Context, dir string) error {
 		write(t, filepath.Join(dir, filepath.Base(manifest)), content)
@@ -48,19 +48,19 @@ func libraries(t *testing.T, manifest string, commands ...[]string) string {
 	return dir
 }
 
-// copyOf copies a language's examples, so that no tool writes into the repository.
-func copyOf(t *testing.T, language string) string {
+// copyOf copies a folder of examples, so that no tool writes into the repository.
+func copyOf(t *testing.T, folder string) string {
 	t.Helper()
 	dir := t.TempDir()
-	require.NoError(t, os.CopyFS(dir, os.DirFS(sources+language)))
+	require.NoError(t, os.CopyFS(dir, os.DirFS(folder)))
 	return dir
 }
 
 func node(t *testing.T) program {
 	t.Helper()
-	installed := libraries(t, "node/package.json",
+	installed := libraries(t, sources+"node/package.json",
 		[]string{"npm", "install", "--no-package-lock", "--ignore-scripts", "--no-audit", "--no-fund"})
-	dir := copyOf(t, "node")
+	dir := copyOf(t, sources+"node")
 	require.NoError(t, os.Symlink(filepath.Join(installed, "node_modules"), filepath.Join(dir, "node_modules")))
 	return program{dir: dir, args: []string{"node"}}
 }
@@ -72,17 +72,22 @@ func typeScript(t *testing.T, file string) program {
 
 func python(t *testing.T) program {
 	t.Helper()
-	installed := libraries(t, "python/requirements.txt",
+	installed := libraries(t, sources+"python/requirements.txt",
 		[]string{"python3", "-m", "venv", "."},
 		[]string{"bin/python", "-m", "pip", "install", "--no-compile", "-r", "requirements.txt"})
-	return program{dir: copyOf(t, "python"), args: []string{filepath.Join(installed, "bin/python")}}
+	return program{dir: copyOf(t, sources+"python"), args: []string{filepath.Join(installed, "bin/python")}}
 }
 
-// java compiles the examples, with every warning as an error.
 func java(t *testing.T) program {
 	t.Helper()
-	installed := libraries(t, "java/pom.xml", []string{"mvn", "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=jars"})
-	dir, classPath := copyOf(t, "java"), "classes:src/main/resources:"+installed+"/jars/*"
+	return javaProject(t, sources+"java")
+}
+
+// javaProject compiles a Maven project, with every warning as an error.
+func javaProject(t *testing.T, folder string) program {
+	t.Helper()
+	installed := libraries(t, folder+"/pom.xml", []string{"mvn", "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=jars"})
+	dir, classPath := copyOf(t, folder), "classes:src/main/resources:"+installed+"/jars/*"
 	files, err := filepath.Glob(dir + "/src/main/java/shop/*.java")
 	require.NoError(t, err)
 	javac := program{dir: dir, args: []string{"javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-Xlint:all,-path", "-Werror"}}

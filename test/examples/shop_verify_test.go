@@ -157,12 +157,14 @@ type record struct {
 	Headers []string
 }
 
-// records reads the topic with kcat.
-func (s *shop) records() (records []record) {
-	s.t.Helper()
-	for _, line := range lines(command("kcat", "-b", brokers(), "-C", "-t", s.name, "-e", "-q", "-J").run(s.t)) {
+func (s *shop) records() []record { return readTopic(s.t, s.name) }
+
+// readTopic reads a topic with kcat.
+func readTopic(t *testing.T, topic string) (records []record) {
+	t.Helper()
+	for _, line := range lines(command("kcat", "-b", brokers(), "-C", "-t", topic, "-e", "-q", "-J").run(t)) {
 		var r record
-		require.NoError(s.t, json.Unmarshal([]byte(line), &r))
+		require.NoError(t, json.Unmarshal([]byte(line), &r))
 		records = append(records, r)
 	}
 	return records

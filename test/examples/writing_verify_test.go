@@ -32,6 +32,7 @@ func TestWriters(t *testing.T) {
 	t.Run("SQLAlchemy", func(t *testing.T) { checkWriter(t, python(t).with("sqlalchemy_shop.py"), asJSON) })
 	t.Run("Django", func(t *testing.T) { checkWriter(t, python(t).with("-m", "django_shop"), asJSONB) })
 	t.Run("pg", func(t *testing.T) { checkWriter(t, typeScript(t, "pg.ts"), asJSON) })
+	t.Run("postgres.js", func(t *testing.T) { checkWriter(t, typeScript(t, "postgres.ts"), asJSON) })
 	t.Run("Drizzle", func(t *testing.T) { checkWriter(t, typeScript(t, "drizzle.ts"), asJSON) })
 }
 

@@ -8,7 +8,7 @@ async function setNote(id: string, note: string): Promise<void> {
   try {
     await client.query("BEGIN");
     await client.query("UPDATE orders SET note = $2 WHERE id = $1", [id, note]);
-    await client.query("INSERT INTO outbox (key, payload) VALUES ($1, $2)", [id, JSON.stringify({ note })]);
+    await client.query("INSERT INTO outbox (key, payload) VALUES ($1, $2::text::json)", [id, JSON.stringify({ note })]);
     await client.query("COMMIT");
   } catch (error) {
     await client.query("ROLLBACK");
