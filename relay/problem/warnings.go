@@ -116,7 +116,7 @@ var (
 		Message: "relays cannot verify that its ordering column increases with every insert",
 		Meaning: "Relays cannot verify that the ordering column increases with every insert, as ordering by key requires. " +
 			"The role lacks SELECT on the sequence, the column's default wraps the sequence in an expression, " +
-			"or the increment is above 1. " +
+			"the increment is above 1, or [rows share a number](findings.md#repeated-numbers). " +
 			"In the first two cases, the relays' work may also grow with dead rows.",
 		Action: "Run `relayfleet schema apply --role` to grant SELECT on the sequence. `schema check` reports the other causes.",
 	})
