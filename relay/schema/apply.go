@@ -82,6 +82,7 @@ func (c *Checker) plan(ctx context.Context, changes Changes) (Report, ddl.Plan, 
 			r.err = p.planAll(ctx)
 			plan = p.Plan
 		}
+		plan.Notes = append(plan.Notes, failedRowNotes(ctx, r.db, r.facts)...)
 	})
 	return found, plan, err
 }

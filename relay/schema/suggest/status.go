@@ -64,7 +64,8 @@ func (g *guesser) requireStatus(s state) statuses {
 	case g.looksLikeClaim(s):
 		e.Kind, e.assumed, e.Value = Question, e.Value, unanswered
 		e.Why += fmt.Sprintf(" "+claimMark+" Stop the old publisher and run this, which has every row published. "+
-			"If the rows with that time are published already, set their %sstatus to SENT. Then suggest again.", scalar(s.mark.Name), ownPrefix)
+			"If the rows with that time are published already, set their %sstatus to SENT. Then suggest again.",
+			scalar(s.mark.Name), ownPrefix)
 	case s.mark != nil:
 		e.Why += " Stop the old publisher first. Leave out the UPDATE if " + scalar(s.mark.Name) + " only means that a row is claimed."
 		e.SQL = []string{fmt.Sprintf("BEGIN; %s UPDATE %s SET %sstatus = 'SENT' WHERE %s IS NOT NULL; COMMIT;",
