@@ -28,10 +28,11 @@ func newCompare() *cobra.Command {
 
 Run this before relays replace another publisher, such as Debezium. It finds the row behind each
 record, encodes it as a relay would, and shows the differences. If another encoding would match, it
-tells you which.
+tells you which. It also says which kafka.partitioner leaves the keys in their partitions, even if
+the records have no id or their rows are gone.
 
-It changes nothing and joins no consumer group. The exit status is 1 if a record differs or if there
-was nothing to compare.`,
+It changes nothing and joins no consumer group. The exit status is 1 if a record differs, if another
+partitioner is needed, or if no record could be compared with its row.`,
 		Example: `  relayfleet compare --config relay.yaml --uri-file owner-uri`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -74,6 +75,9 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 	line := func(format string, args ...any) { text.WriteString(printable(fmt.Sprintf(format, args...)) + "\n") }
 	for _, t := range r.Topics {
 		line("%s: %s", t.Name, summarizeTopic(t))
+		if t.Partitioning != nil {
+			line("  partitioner: %s", summarizePartitioning(t.Partitioning))
+		}
 		for _, d := range t.Differences {
 			line("  %s differs in %d: %s", strings.TrimSpace(string(d.Part)+" "+d.Header), d.Records, d.Detail)
 			if d.WouldMatch != "" {
@@ -91,6 +95,25 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 	}
 	_, err := io.WriteString(w, text.String())
 	return err
+}
+
+func summarizePartitioning(p *compare.Partitioning) string {
+	var counts []string
+	for _, fit := range p.Fits {
+		counts = append(counts, fmt.Sprintf("%s %d", fit.Partitioner, fit.Keys))
+	}
+	var verdict string
+	switch fitting := p.Fitting(); {
+	case len(fitting) == 0:
+		verdict = "none fits all keys, so some would move"
+	case len(fitting) > 1:
+		verdict = "too few keys to tell which one fits"
+	case p.WouldMatch != "":
+		verdict = fmt.Sprintf("%s fits, but relays would use %s", fitting[0], p.Configured)
+	default:
+		verdict = fmt.Sprintf("%s fits, and relays would use it", p.Configured)
+	}
+	return fmt.Sprintf("%s (keys that stay, of %d: %s)", verdict, p.Keys, strings.Join(counts, ", "))
 }
 
 func summarizeTopic(t compare.Topic) string {

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/relayfleet/relayfleet/relay/compare"
@@ -26,7 +27,10 @@ func Compare(ctx context.Context, s settings.Settings, options compare.Options) 
 	}
 	defer db.Close()
 	table, err := sqlstore.NewLookup(ctx, db, outbox.Table(s.Table), s.TableMapping())
-	if err != nil {
+	var missingColumns error
+	if p, ok := errors.AsType[*problem.Problem](err); ok && p.Code == problem.ColumnsMissing {
+		missingColumns = err
+	} else if err != nil {
 		return compare.Report{}, fmt.Errorf("read the table: %w", err)
 	}
 	kafka, err := publish.NewReader(brokerConfig(s, "compare"))
@@ -34,7 +38,9 @@ func Compare(ctx context.Context, s settings.Settings, options compare.Options) 
 		return compare.Report{}, fmt.Errorf("open broker: %w", err)
 	}
 	defer kafka.Close()
-	return compare.Run(ctx, compare.Config{Options: options, Settings: s, Table: table, Kafka: kafka, NewRegistry: unobservedRegistry})
+	return compare.Run(ctx, compare.Config{
+		Options: options, Settings: s, Table: table, MissingColumns: missingColumns, Kafka: kafka, NewRegistry: unobservedRegistry,
+	})
 }
 
 // unobservedRegistry returns a schema registry client without logs or metrics. Its failures still

@@ -26,6 +26,7 @@ database:
 kafka:
   bootstrapServers: ["kafka:9093"]
   compression: Zstd
+  partitioner: CRC32
   tls: {caFile: /kafka/ca, certificateFile: /kafka/certificate, privateKeyFile: /kafka/key}
 `
 
@@ -42,6 +43,7 @@ func TestConnectionsUseTheSettings(t *testing.T) {
 		Kafka: settings.Kafka{
 			BootstrapServers: []string{"kafka:9093"},
 			Compression:      settings.Zstd,
+			Partitioner:      settings.CRC32,
 			TLS: &settings.TLS{
 				Mode: settings.TLSVerifyFull, CAFile: "/kafka/ca", CertificateFile: "/kafka/certificate", PrivateKeyFile: "/kafka/key",
 			},

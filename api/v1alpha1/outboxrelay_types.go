@@ -493,6 +493,13 @@ type Kafka struct {
 	// +optional
 	Compression string `json:"compression,omitempty"`
 
+	// partitioner is the hash that assigns keys to partitions: Murmur2 as in Java's producer, CRC32
+	// as in librdkafka, or FNV1a as in sarama. Changing it moves keys to other partitions.
+	// Default: Murmur2.
+	// +kubebuilder:validation:Enum=Murmur2;CRC32;FNV1a
+	// +optional
+	Partitioner string `json:"partitioner,omitempty"`
+
 	// clientID is the client.id of all broker connections, in printable ASCII. It is used by
 	// quotas and zone-aware brokers. Default: "relayfleet", a space and the pod's name.
 	// +kubebuilder:validation:MinLength=1

@@ -84,6 +84,7 @@ spec:
             name: ca-bundle
             key: login.pem
     compression: Zstd
+    partitioner: CRC32
   mapping:
     preset: Relayfleet
     columns:

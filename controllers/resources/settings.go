@@ -102,6 +102,9 @@ func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
 	if s.Delivery == settings.AtLeastOnce {
 		s.Delivery = "" // This default is omitted too, so that an older image refuses only ExactlyOnce.
 	}
+	if s.Kafka.Partitioner == settings.Murmur2 {
+		s.Kafka.Partitioner = "" // Naming the default neither rolls the fleet nor stops an older image.
+	}
 	setDatabaseFiles(&s.Database, spec.Database)
 	setKafkaFiles(&s.Kafka, spec.Kafka)
 	if from, to := spec.SchemaRegistry, s.SchemaRegistry; from != nil {

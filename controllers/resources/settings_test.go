@@ -41,6 +41,25 @@ func TestSettingsNameExactlyTheMountedFiles(t *testing.T) {
 	}
 }
 
+func TestOnlyAnotherPartitionerChangesTheSettings(t *testing.T) {
+	data, err := os.ReadFile("../../config/samples/provision.yaml")
+	require.NoError(t, err)
+	var r v1alpha1.OutboxRelay
+	require.NoError(t, yaml.Unmarshal(data, &r))
+	v1beta1.SetDefaults(&r.Spec)
+	inputs := ProvisionInputs(r.Spec.DeepCopy())
+	render := func(partitioner string) string {
+		r.Spec.Kafka.Partitioner = partitioner
+		require.Equal(t, inputs, ProvisionInputs(&r.Spec))
+		s, err := RenderSettings(&r)
+		require.NoError(t, err)
+		return string(s.Content)
+	}
+	require.NotContains(t, render(""), "partitioner", "a pinned older image would refuse the key")
+	require.Equal(t, render(""), render("Murmur2"))
+	require.Contains(t, render("FNV1a"), "partitioner: FNV1a")
+}
+
 func projectedFiles(r *v1alpha1.OutboxRelay) (paths []string) {
 	for _, volume := range volumes(r, Fleet{}) {
 		if volume.Projected == nil {

@@ -38,8 +38,10 @@ type Config struct {
 	Options
 
 	Settings settings.Settings
-	Table    *sqlstore.Lookup
-	Kafka    *publish.Reader
+	// Table is nil if MissingColumns is set. Only the partitions of keys are compared then.
+	Table          *sqlstore.Lookup
+	MissingColumns error
+	Kafka          *publish.Reader
 	// NewRegistry returns nil for settings without a schema registry.
 	NewRegistry func(settings.Settings) (*registry.Registry, error)
 }
@@ -64,7 +66,7 @@ func Run(ctx context.Context, config Config) (report Report, err error) {
 	if err != nil {
 		return Report{}, fmt.Errorf("find the topics that rows name: %w", err)
 	}
-	report.Topics = []Topic{}
+	report = Report{Topics: []Topic{}, missingColumns: c.MissingColumns}
 	for _, name := range names {
 		topic, err := c.compareTopic(ctx, name)
 		if err != nil {
@@ -80,7 +82,9 @@ func Run(ctx context.Context, config Config) (report Report, err error) {
 func (c *comparison) topicNames(ctx context.Context) (names []string, err error) {
 	names = slices.Clone(c.Topics)
 	if len(names) == 0 {
-		names, err = c.Table.Topics(ctx)
+		if c.Table != nil {
+			names, err = c.Table.Topics(ctx)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -95,13 +99,18 @@ func (c *comparison) topicNames(ctx context.Context) (names []string, err error)
 // its memory.
 func (c *comparison) compareTopic(ctx context.Context, name string) (Topic, error) {
 	topic := Topic{Name: name, Differences: []Difference{}}
+	partitioning := newPartitioning(c.Settings.Kafka.Partitioner)
 	partitions, err := c.Kafka.Partitions(ctx, name)
 	for i := 0; err == nil && i < len(partitions); i++ {
 		var records []event.Record
 		records, err = c.Kafka.Newest(ctx, name, partitions[i], c.Limit)
 		if err == nil {
+			partitioning.add(records, partitions[i], partitions)
 			err = c.compareRecords(ctx, &topic, records, partitions)
 		}
+	}
+	if len(partitions) > 1 && partitioning.Keys > 0 {
+		topic.Partitioning = &partitioning
 	}
 	if p, ok := errors.AsType[*problem.Problem](err); ok && topicProblems[p.Code] != "" {
 		topic.Problem, err = topicProblems[p.Code], nil
@@ -116,7 +125,7 @@ var topicProblems = map[problem.Code]string{
 	problem.TopicForbidden: "the login may not read the topic; it needs the permissions Describe and Read",
 }
 
-func (c *comparison) compareRecords(ctx context.Context, topic *Topic, records []event.Record, partitions []int32) error {
+func (c *comparison) compareRecords(ctx context.Context, topic *Topic, records []event.Record, partitions []int32) (err error) {
 	if len(records) == 0 {
 		return nil
 	}
@@ -124,7 +133,10 @@ func (c *comparison) compareRecords(ctx context.Context, topic *Topic, records [
 	for i, r := range records {
 		ids[i] = c.eventID(r)
 	}
-	events, err := c.Table.Events(ctx, ids)
+	var events map[string]event.Event
+	if c.Table != nil {
+		events, err = c.Table.Events(ctx, ids)
+	}
 	if err != nil {
 		return fmt.Errorf("read the rows of topic %q: %w", topic.Name, err)
 	}

@@ -15,6 +15,8 @@ type Report struct {
 	// SameDocument counts the records that differ only in how the same JSON document is written.
 	SameDocument int     `json:"sameDocument"`
 	Topics       []Topic `json:"topics"`
+
+	missingColumns error
 }
 
 // Topic is the result for one topic.
@@ -30,6 +32,8 @@ type Topic struct {
 	Different    int          `json:"different"`
 	SameDocument int          `json:"sameDocument"`
 	Differences  []Difference `json:"differences"`
+	// Partitioning is nil if the topic has only one partition, or no record with a key.
+	Partitioning *Partitioning `json:"partitioning,omitempty"`
 }
 
 // Part is the part of a record that differs.
@@ -99,7 +103,8 @@ func (t *Topic) add(record Example, differences []Difference) {
 	}
 }
 
-// Err is nil if some records were compared, none of them differs, and every topic could be read.
+// Err is nil if some records were compared, none of them differs, every topic could be read, and
+// none needs another partitioner.
 func (r Report) Err() error {
 	var failures []error
 	var extent string
@@ -115,13 +120,33 @@ func (r Report) Err() error {
 		if t.Problem != "" {
 			failures = append(failures, fmt.Errorf("topic %q could not be read", t.Name))
 		}
+		if p := t.Partitioning; p != nil && p.WouldMatch != "" {
+			failures = append(failures, fmt.Errorf("keys of topic %q would move to other partitions; set %s", t.Name, p.WouldMatch))
+		}
+	}
+	nothing := "nothing was compared"
+	if slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.Partitioning != nil }) {
+		nothing += " but the partitions of keys"
 	}
 	switch {
+	case r.missingColumns != nil:
+		failures = append(failures, fmt.Errorf("%s: %w", nothing, r.missingColumns))
 	case len(r.Topics) == 0:
-		failures = append(failures, errors.New("nothing was compared: no row names a topic; the application must keep its rows"))
+		failures = append(failures, errors.New("nothing was compared: no row names a topic; "+
+			"have the application keep its rows, or name the topics with --for-topic"))
+	case r.Compared == 0 && r.hasOnlyRecordsWithoutID():
+		failures = append(failures, errors.New(nothing+": no record has an id header by which to find its row"))
 	case r.Compared == 0:
-		failures = append(failures, errors.New("nothing was compared: no record has the id of a row; "+
+		failures = append(failures, errors.New(nothing+": no record has the id of a row; "+
 			"compare after new events are published, and before their rows are deleted"))
 	}
 	return errors.Join(failures...)
+}
+
+func (r Report) hasOnlyRecordsWithoutID() bool {
+	var records, withoutID int
+	for _, t := range r.Topics {
+		records, withoutID = records+t.Records, withoutID+t.WithoutID
+	}
+	return records > 0 && withoutID == records
 }

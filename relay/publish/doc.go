@@ -17,7 +17,8 @@
 //     ends.
 //
 // A chunk gets its records when it is first sent (record.go), and sarama encodes and compresses
-// them. Retries keep their partitions, even if the topic has grown.
+// them. Retries keep their partitions, even if the topic has grown. So do repeats of a journal
+// entry, even by a relay with another partitioner.
 //
 // # Unknown outcomes
 //

@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // plan gives every event its partition, and makes the chunks.
@@ -130,11 +131,11 @@ func (d *delivery) unsentByTopic() map[string][]int {
 // medium-sized batches.
 const stickyBytes = 64 << 10
 
-// partitioner matches the Java producer: murmur2 over all partitions for keys, and sticky round
-// robin over working partitions for keyless events. Its state spans batches, so small batches are
-// spread too.
+// partitioner hashes keys, even empty ones, over all partitions. Like the Java producer, it uses
+// sticky round robin over working partitions for keyless events. Its state spans batches, so small
+// batches are spread too.
 type partitioner struct {
-	murmur2 sarama.Partitioner
+	hash sarama.Partitioner
 	// message is reused for each event, and its Key points to the field key. Storing the slice itself
 	// in that interface would allocate for each event.
 	message  sarama.ProducerMessage
@@ -143,8 +144,16 @@ type partitioner struct {
 	runBytes int
 }
 
-func newPartitioner() *partitioner {
-	return &partitioner{murmur2: sarama.NewMurmur2Partitioner("")}
+// keyHashes also differ in how they treat the hash's highest bit, each as the client that it
+// matches: Java clears it, librdkafka's hash is unsigned, and sarama takes the absolute value.
+var keyHashes = map[settings.Partitioner]sarama.PartitionerConstructor{
+	settings.Murmur2: sarama.NewMurmur2Partitioner,
+	settings.CRC32:   sarama.NewConsistentCRCHashPartitioner,
+	settings.FNV1a:   sarama.NewHashPartitioner,
+}
+
+func newPartitioner(name settings.Partitioner) *partitioner {
+	return &partitioner{hash: keyHashes[name]("")}
 }
 
 func (p *partitioner) choose(key []byte, size int, all, working []int32) (int32, error) {
@@ -152,7 +161,7 @@ func (p *partitioner) choose(key []byte, size int, all, working []int32) (int32,
 		return p.spread(size, working), nil
 	}
 	p.key, p.message.Key = key, &p.key
-	at, err := p.murmur2.Partition(&p.message, int32(len(all))) //nolint:gosec // Partition counts are int32 in Kafka.
+	at, err := p.hash.Partition(&p.message, int32(len(all))) //nolint:gosec // Partition counts are int32 in Kafka.
 	if err != nil {
 		return 0, err
 	}

@@ -51,7 +51,7 @@ func New(c Config) (*Producer, error) {
 		return nil, fmt.Errorf("configure the producer: %w", err)
 	}
 	return &Producer{
-		config: c, partitioner: newPartitioner(), connector: connector,
+		config: c, partitioner: newPartitioner(c.Partitioner), connector: connector,
 		lock: make(chan struct{}, 1), ownsCredentials: ownsCredentials,
 	}, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // readTimeout bounds one call of a Reader.
@@ -115,9 +116,20 @@ func (r *Reader) Preview(e event.Event, partitions []int32) (event.Record, error
 	}
 	var err error
 	if built.key != nil {
-		preview.Partition, err = newPartitioner().choose(built.key, built.size(), partitions, nil)
+		preview.Partition, err = newPartitioner(r.config.Partitioner).choose(built.key, built.size(), partitions, nil)
 	}
 	return preview, err
+}
+
+// KeysAssignedTo counts the keys that a partitioner assigns to one of a topic's partitions.
+func KeysAssignedTo(partition int32, partitions []int32, name settings.Partitioner, keys []string) (count int) {
+	p := newPartitioner(name)
+	for _, key := range keys {
+		if chosen, err := p.choose([]byte(key), 0, partitions, nil); err == nil && chosen == partition {
+			count++
+		}
+	}
+	return count
 }
 
 // Close ends the connections.

@@ -82,6 +82,9 @@ type Kafka struct {
 	Authentication *Authentication `json:"authentication,omitempty"`
 	// Compression is the codec for record batches, which all consumers must support. Default: None.
 	Compression Compression `json:"compression,omitempty"`
+	// Partitioner is the hash that assigns keys to partitions. Changing it moves keys to other
+	// partitions. Default: Murmur2.
+	Partitioner Partitioner `json:"partitioner,omitempty"`
 	// ClientID is the client.id of all connections, at most 255 printable ASCII characters. Default:
 	// `relayfleet`, followed by a space and `$POD_NAME` if that is set.
 	ClientID string `json:"clientID,omitempty"`
@@ -97,6 +100,19 @@ const (
 	Gzip            Compression = "Gzip"
 	CompressionNone Compression = "None"
 )
+
+// Partitioner is how a record's key decides its partition.
+type Partitioner string
+
+// The partitioners are the defaults of Java's producer, librdkafka and sarama, in this order.
+const (
+	Murmur2 Partitioner = "Murmur2"
+	CRC32   Partitioner = "CRC32"
+	FNV1a   Partitioner = "FNV1a"
+)
+
+// Partitioners returns all partitioners, with the default first.
+func Partitioners() []Partitioner { return []Partitioner{Murmur2, CRC32, FNV1a} }
 
 // Mechanism is a SASL mechanism.
 type Mechanism string

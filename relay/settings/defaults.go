@@ -84,6 +84,7 @@ func (k Kafka) WithDefaults() Kafka {
 		setDefault(&k.TLS.Mode, TLSVerifyFull)
 	}
 	setDefault(&k.Compression, LZ4)
+	setDefault(&k.Partitioner, Murmur2)
 	return k
 }
 

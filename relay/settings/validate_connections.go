@@ -92,6 +92,7 @@ func (p *problems) databaseParts(d Database) {
 func (p *problems) kafka(k Kafka) {
 	p.servers("kafka.bootstrapServers", k.BootstrapServers)
 	oneOf(p, "kafka.compression", k.Compression, LZ4, Zstd, CompressionNone, Gzip)
+	oneOf(p, "kafka.partitioner", k.Partitioner, Partitioners()...)
 	p.check(kafkaClientID.MatchString(k.ClientID), "kafka.clientID", "must be at most 255 printable ASCII characters")
 	if k.TLS != nil {
 		oneOf(p, "kafka.tls.mode", k.TLS.Mode, TLSVerifyFull, TLSVerifyCA, TLSRequire)

@@ -39,6 +39,7 @@ func TestContradictionsAreRefusedByTheirKey(t *testing.T) {
 		withDatabase("tls: {certificateFile: /c}"):                                                       "database.tls: certificateFile and privateKeyFile belong together",
 		withDatabase("tls: {mode: Disable, caFile: /c}"):                                                 "database.tls: certificates are not used",
 		withKafka("tls: {mode: Disable}"):                                                                "kafka.tls.mode: must be one of",
+		withKafka("partitioner: crc32"):                                                                  "kafka.partitioner: must be one of",
 		withKafka("compression: gzip"):                                                                   "kafka.compression: must be one of",
 		withKafka("authentication: {type: PLAIN, username: u, passwordFile: /p}"):                        "kafka.authentication: PLAIN would send its secret in cleartext",
 		withKafka("authentication: {type: OAUTHBEARER, " + oauth + "}"):                                  "kafka.authentication: OAUTHBEARER would send its secret in cleartext",

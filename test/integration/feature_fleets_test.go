@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -41,6 +42,7 @@ func TestEveryPairOfFeatures(t *testing.T) {
 			f.failAndReplay()
 			f.requireWakeUp(survivor)
 			f.requireRecords()
+			f.requirePartitions()
 			f.requireTable()
 			f.requireSpan()
 		})
@@ -112,6 +114,14 @@ func (f *featureFleet) settingsLines() []string {
 		lines = append(lines, "encoding: {key: "+map[bool]string{true: "Avro", false: "JSONWithSchema"}[f.has("registry")]+"}")
 	}
 	return lines
+}
+
+// configure adds the partitioner to the settings of Kafka, which bareFleet writes.
+func (f *featureFleet) configure(lines ...string) {
+	f.bareFleet.configure(lines...)
+	written, err := os.ReadFile(f.config)
+	require.NoError(f.t, err)
+	f.write("relay.yaml", strings.Replace(string(written), "kafka: {", "kafka: {partitioner: "+f.combination["partitioner"]+", ", 1))
 }
 
 // setUp does all that precedes the first relay. With --create, that is little.
@@ -345,6 +355,13 @@ func (f *featureFleet) requireShape(r *kgo.Record, n int) {
 	e := cloudEventOf(f.t, r)
 	require.Equal(f.t, []string{headers["event-id"], "/shop", fmt.Sprint("Type", n)}, []string{e.ID(), e.Source(), e.Type()})
 	require.Equal(f.t, !f.has("registry"), e.DataContentType() == "application/json", e.DataContentType())
+}
+
+// requirePartitions accepts that compare fails, which it does if published rows are deleted.
+func (f *featureFleet) requirePartitions() {
+	output, err := f.try("compare", "--for-topic", f.Name)
+	require.Contains(f.t, output, f.Name+": ", err)
+	require.NotContains(f.t, fmt.Sprint(output, err), "would move")
 }
 
 // requireTable judges the published rows, the place of the own tables and the schema check.

@@ -25,6 +25,7 @@ var features = map[string][]string{
 	"tracing":     {"off", "on"},
 	"rateLimit":   {"off", "on"},
 	"partitions":  {"off", "on"},
+	"partitioner": {"Murmur2", "CRC32", "FNV1a"},
 	"ownSchema":   {"off", "on"},
 }
 

@@ -55,6 +55,7 @@ data:
       - kafka-0.kafka:9093
       - kafka-1.kafka:9093
       compression: Zstd
+      partitioner: CRC32
       tls:
         caFile: /etc/relayfleet/kafka/ca.crt
         certificateFile: /etc/relayfleet/kafka/tls.crt
@@ -168,7 +169,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-91fa03efe8
+  name: orders-relay-25d6e9d0a6
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -221,7 +222,7 @@ spec:
         app.kubernetes.io/part-of: relayfleet
         example.com/team: payments
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 8537585b79
+        outbox.relayfleet.io/revision: 5e2bcee6f4
     spec:
       automountServiceAccountToken: false
       containers:
@@ -323,7 +324,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 8537585b79
+            outbox.relayfleet.io/revision: 5e2bcee6f4
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -332,13 +333,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 8537585b79
+            outbox.relayfleet.io/revision: 5e2bcee6f4
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-91fa03efe8
+          name: orders-relay-25d6e9d0a6
         name: settings
       - name: database
         projected:

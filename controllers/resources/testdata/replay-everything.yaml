@@ -35,6 +35,7 @@ data:
       - kafka-0.kafka:9093
       - kafka-1.kafka:9093
       compression: Zstd
+      partitioner: CRC32
       tls:
         caFile: /etc/relayfleet/kafka/ca.crt
         certificateFile: /etc/relayfleet/kafka/tls.crt
@@ -165,7 +166,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: payments-twice-replay-53d32efb8f
+  name: payments-twice-replay-cdb76d23c9
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -302,7 +303,7 @@ spec:
         value: relays
       volumes:
       - configMap:
-          name: payments-twice-replay-53d32efb8f
+          name: payments-twice-replay-cdb76d23c9
         name: settings
       - name: database
         projected:

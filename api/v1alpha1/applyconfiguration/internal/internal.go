@@ -480,6 +480,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: compression
       type:
         scalar: string
+    - name: partitioner
+      type:
+        scalar: string
     - name: tls
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.KafkaTLS

@@ -1120,6 +1120,12 @@ spec:
                     - None
                     - Gzip
                     type: string
+                  partitioner:
+                    enum:
+                    - Murmur2
+                    - CRC32
+                    - FNV1a
+                    type: string
                   tls:
                     properties:
                       caFrom:
@@ -4605,6 +4611,16 @@ spec:
                     - Zstd
                     - None
                     - Gzip
+                    type: string
+                  partitioner:
+                    description: 'partitioner is the hash that assigns keys to partitions:
+                      Murmur2 as in Java''s producer, CRC32 as in librdkafka, or FNV1a
+                      as in sarama. Changing it moves keys to other partitions. Default:
+                      Murmur2.'
+                    enum:
+                    - Murmur2
+                    - CRC32
+                    - FNV1a
                     type: string
                   tls:
                     description: 'tls enables TLS to the brokers. Set it to {} for

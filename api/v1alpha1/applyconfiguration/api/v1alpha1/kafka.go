@@ -18,6 +18,10 @@ type KafkaApplyConfiguration struct {
 	// compression is the codec for record batches. With Azure Event Hubs, any value but Gzip
 	// sends them uncompressed. Default: None.
 	Compression *string `json:"compression,omitempty"`
+	// partitioner is the hash that assigns keys to partitions: Murmur2 as in Java's producer, CRC32
+	// as in librdkafka, or FNV1a as in sarama. Changing it moves keys to other partitions.
+	// Default: Murmur2.
+	Partitioner *string `json:"partitioner,omitempty"`
 	// clientID is the client.id of all broker connections, in printable ASCII. It is used by
 	// quotas and zone-aware brokers. Default: "relayfleet", a space and the pod's name.
 	ClientID *string `json:"clientID,omitempty"`
@@ -60,6 +64,14 @@ func (b *KafkaApplyConfiguration) WithAuthentication(value *KafkaAuthenticationA
 // If called multiple times, the Compression field is set to the value of the last call.
 func (b *KafkaApplyConfiguration) WithCompression(value string) *KafkaApplyConfiguration {
 	b.Compression = &value
+	return b
+}
+
+// WithPartitioner sets the Partitioner field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Partitioner field is set to the value of the last call.
+func (b *KafkaApplyConfiguration) WithPartitioner(value string) *KafkaApplyConfiguration {
+	b.Partitioner = &value
 	return b
 }
 
