@@ -202,8 +202,8 @@ func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string
 		return nil, nil
 	}
 	statements, record := ddl.CreateOwnTable(f.Crashes()), ddl.RecordAdoption(f, cmp.Or(choice, facts.AdoptionChecked))
-	if choice == SkipRows { // The mark and the record are one transaction, so that a second run skips no further rows.
-		return slices.Concat(statements, ddl.AddColumns(f, f.Mapping.SentAt), []string{ddl.MarkPublished(f, "") + "\n" + record}), nil
+	if choice == SkipRows {
+		return append(statements, ddl.SkipExistingRows(f)...), nil
 	}
 	if choice == PublishRows { // A recorded choice without the column means that the column was lost.
 		statements = append(statements, ddl.AddColumns(f, f.Mapping.SentAt)...)
