@@ -45,7 +45,7 @@ func TestFlagsAloneGiveAQueueWithoutCompression(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, settings.PresetQueue, s.Mapping.Preset)
 	require.Equal(t, settings.Table{Schema: "public", Name: "outbox"}, s.Table)
-	require.Equal(t, settings.Kafka{BootstrapServers: []string{"a:1", "b:9092"}, Compression: settings.CompressionNone}, s.Kafka)
+	require.Equal(t, settings.Kafka{BootstrapServers: []string{"a:1", "b:9092"}, Compression: settings.CompressionNone, Partitioner: settings.Murmur2}, s.Kafka)
 	require.True(t, s.Database.URLDecidesTLS())
 
 	rendered, err := settings.Render(s)
@@ -62,7 +62,7 @@ func TestFlagWinsOverVariableAndVariableOverFile(t *testing.T) {
 	s, err := loadFlags(t, settingsFlags{publishes: true}, "--topic", "from-flag")
 	require.NoError(t, err)
 	require.Equal(t, "from-flag", s.Topic)
-	require.Equal(t, settings.Kafka{BootstrapServers: []string{"variable:9092"}, Compression: settings.LZ4}, s.Kafka)
+	require.Equal(t, settings.Kafka{BootstrapServers: []string{"variable:9092"}, Compression: settings.LZ4, Partitioner: settings.Murmur2}, s.Kafka)
 	require.Equal(t, settings.Table{Schema: "shop", Name: "events"}, s.Table)
 	require.Equal(t, settings.PresetRelayfleet, s.Mapping.Preset)
 	require.Equal(t, madeUpURL, s.Database.URL())
