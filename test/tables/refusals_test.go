@@ -118,7 +118,10 @@ func testLostMarkIsRestoredByTheUser(u *user) {
 				restore = regexp.MustCompile(`BEGIN; .* COMMIT;`).FindString(said)
 				require.NotEmpty(t, restore, command)
 			}
+			const findWaitingRow = "SELECT ctid::text FROM outbox WHERE payload = 'waiting'"
+			place := database.Query[string](t, u.db, findWaitingRow)
 			u.sql(strings.ReplaceAll(restore, "POINT", "2022-01-01"))
+			assert.Equal(t, place, database.Query[string](t, u.db, findWaitingRow), "a row that moves may lose its order")
 			if tc.migration == "" {
 				u.run(provision + tc.flags)
 			} else {

@@ -25,10 +25,10 @@ func hasLostMark(ctx context.Context, db *facts.Session, f facts.Facts) (bool, e
 // cannot run before the user has chosen a point.
 func adviseLostMark(f facts.Facts, found Finding) Finding {
 	m := f.Mapping
-	isWaiting, point := "POINT", "a condition that holds for the oldest row that was not published, and for all later rows"
+	isPublished, point := "(POINT)", "a condition that holds only for rows before the oldest one that was not published"
 	for _, name := range []string{m.CreatedAt, m.Order()} {
 		if f.HasColumn(name) {
-			isWaiting = "(" + quoted(name) + " < 'POINT') IS NOT TRUE"
+			isPublished = quoted(name) + " < 'POINT'"
 			point = "the " + quoted(name) + " of the oldest row that was not published"
 			break
 		}
@@ -37,7 +37,7 @@ func adviseLostMark(f facts.Facts, found Finding) Finding {
 	found.Message += ". Relays have served this table, and without " + quoted(m.SentAt) + " they cannot tell which rows are published"
 	found.Advice = fmt.Sprintf("if the column has another name, correct mapping.columns.sentAt. Otherwise restore it with the SQL below, "+
 		"and then run schema apply for the rest. Replace POINT with %s, whether it was waiting or FAILED. "+
-		"Too early a point only repeats events, but too late a point loses them:\n    %s", point, ddl.RestoreMark(f, isWaiting))
+		"Too early a point only repeats events, but too late a point loses them:\n    %s", point, ddl.RestoreMark(f, isPublished))
 	return found
 }
 
