@@ -105,6 +105,7 @@ func testLostMarkIsRestoredByTheUser(u *user) {
 		{"kept for a while", "retention: {policy: Delete, sentSeconds: 3600}", publishRows, ""},
 		{"skipped rows", "", skipRows, ""},
 		{"own tables dropped too", keepRows, skipRows, "DROP TABLE relayfleet_crashes, relayfleet_replay"},
+		{"skipped rows without their record", "", skipRows, "DROP TABLE relayfleet_crashes"},
 	}) {
 		u.t.Run(tc.name, func(t *testing.T) {
 			u := newUser(t)

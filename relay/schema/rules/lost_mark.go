@@ -12,13 +12,20 @@ import (
 // hasLostMark says whether the column that marks published rows has vanished from a table that may
 // still hold such rows. Nothing else tells them from waiting ones, so only the user can restore it.
 func hasLostMark(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
-	keepsMarkedRows := !f.DeletesAtOnce() || f.Adoption.State == facts.SkipRows
+	mayKeepMarkedRows := !f.DeletesAtOnce() || f.Adoption.State == facts.SkipRows || hasLostChoice(f)
 	lacksMark := f.Mapping.ByShard() && f.IsPlanned(f.Mapping.SentAt)
-	if !lacksMark || !keepsMarkedRows || !f.WasServed() {
+	if !lacksMark || !mayKeepMarkedRows || !f.WasServed() {
 		return false, nil
 	}
 	hasRows, err := facts.HasRow(ctx, db, f, "true")
 	return hasRows, facts.UnlessDenied(err)
+}
+
+// hasLostChoice says whether a migration has also dropped the record of whether rows were skipped.
+// A table that comes from claims in rows never had that record.
+func hasLostChoice(f facts.Facts) bool {
+	hasRecord := f.Adoption.State != "" || f.IsServed()
+	return f.HasLostColumn && !hasRecord && fittingPresetInRows(f) == ""
 }
 
 // adviseLostMark replaces the fix for missing columns. Its SQL is part of the advice, because it
@@ -44,8 +51,9 @@ func adviseLostMark(f facts.Facts, found Finding) Finding {
 // RepeatedSkip refuses to skip the existing rows after a migration has dropped the table that
 // records this choice. The flag may be left over in a script, and the rows may be waiting events.
 func RepeatedSkip(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
-	hasLostChoice := f.HasLostColumn && !f.Crashes().Exists && !f.IsServed()
-	if !hasLostChoice || !f.Usable(f.Mapping.SentAt, f.Mapping.FailedAt, f.Mapping.Filter.Column) {
+	m := f.Mapping
+	canFindWaitingRows := f.HasColumn(m.SentAt) && f.Usable(m.SentAt, m.FailedAt, m.Filter.Column)
+	if !hasLostChoice(f) || f.Crashes().Exists || !canFindWaitingRows {
 		return nil, nil
 	}
 	if hasRows, err := facts.HasRow(ctx, db, f, f.Unmarked()); !hasRows {
