@@ -65,6 +65,17 @@ func (s *sequenceStore) Claim(ctx context.Context, request event.ClaimRequest) (
 	return b, err
 }
 
+// SettleAndClaim notes the waits of the events that a worker claims after a full batch.
+func (s *sequenceStore) SettleAndClaim(ctx context.Context, settled event.Batch) (event.Batch, bool) {
+	b, ok := s.fakeShardStore.SettleAndClaim(ctx, settled)
+	s.guard.Lock()
+	defer s.guard.Unlock()
+	for _, e := range b.Events {
+		s.waits = append(s.waits, time.Since(s.committedAt[e.ID]))
+	}
+	return b, ok
+}
+
 func (s *sequenceStore) HasDrawnSince(_ context.Context, lastDrawn int64) (bool, error) {
 	s.guard.Lock()
 	defer s.guard.Unlock()

@@ -62,7 +62,8 @@ func staysUntilTheAnswersAgree(t *testing.T, preset settings.Preset, delivery se
 	r.awaitLog(b.link.Address() + ` is in cluster \"b\"`)
 	require.Zero(t, f.recordsOf(b))
 	require.True(t, f.becomesTrue("SELECT cluster_id = 'a' FROM relayfleet_destination", 0))
-	require.True(t, f.becomesTrue("SELECT bool_and(failed_at IS NULL AND coalesce(attempts, 0) = 0) FROM outbox", 0))
+	// A claim in rows counts an attempt until its batch is released, which may follow the report.
+	require.True(t, f.becomesTrue("SELECT bool_and(failed_at IS NULL AND coalesce(attempts, 0) = 0) FROM outbox", soon))
 
 	a.link.Cut()
 	require.True(t, f.becomesTrue("SELECT count(*) = 0 FROM outbox WHERE sent_at IS NULL", soon))
