@@ -14,6 +14,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
+	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
@@ -74,7 +75,7 @@ func TestOneCauseIsOneProblemWithItsCommand(t *testing.T) {
 		"ScalingActive", "False", "DatabaseUnavailable", "Publishing", "False", "CauseUnknown",
 	}
 	for cause, command := range map[[2]string]string{
-		{"SchemaValid", "ColumnsMissing"}:            "`kubectl exec -n shop deploy/orders-relay --context c -- /relayfleet schema check --config /etc/relayfleet/settings/settings.yaml`",
+		{"SchemaValid", "ColumnsMissing"}:            "`kubectl relayfleet logs orders -n shop --context c`",
 		{"BrokerReachable", "TopicMissing"}:          "`kafka-topics.sh --bootstrap-server kafka.invalid:9092 --create --topic events`",
 		{"DatabaseReachable", "CredentialsMissing"}:  "`kubectl describe secrets -n shop --context c`",
 		{"DatabaseReachable", "DatabaseUnreachable"}: "`kubectl relayfleet logs orders -n shop --context c`",
@@ -84,6 +85,17 @@ func TestOneCauseIsOneProblemWithItsCommand(t *testing.T) {
 		assert.Equal(t, cause[1], summary.Reason)
 		assert.Contains(t, summary.Next, command)
 	}
+}
+
+func TestNextStepRunsInThePodThatTheOperatorNames(t *testing.T) {
+	nextFor := func(pod string) string {
+		relay := fleetWith("Ready", "False", "PermissionDenied")
+		plugintest.SetCondition(relay, "SchemaValid", metav1.ConditionFalse, "PermissionDenied", "run "+resources.ExecCommand("shop", pod, "schema check"))
+		return fleet.Summarize(relay, time.Now()).WithFlags([]string{"--context", "c"}).Next
+	}
+	assert.Contains(t, nextFor("orders-relay-5d8-x2"),
+		"`kubectl exec -n shop orders-relay-5d8-x2 --context c -- /relayfleet schema check --config /etc/relayfleet/settings/settings.yaml`")
+	assert.NotContains(t, nextFor("$(date)"), "kubectl exec")
 }
 
 func TestStatusSaysWhenTheOperatorIsGone(t *testing.T) {

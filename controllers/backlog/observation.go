@@ -29,6 +29,12 @@ type Observation struct {
 	// Responses holds each running pod's newest report, sorted by pod UID. Reports and backlog samples
 	// older than three intervals are omitted.
 	Responses []Response
+	// CurrentPod names a running pod with the current configuration, if For has found one. It is the
+	// oldest, so that neither a poll nor a new relay changes a message that names it (I12).
+	CurrentPod string
+
+	// pods is shared with the poller, which never modifies it.
+	pods map[types.UID]relay
 }
 
 // Response is one relay's report.
@@ -37,6 +43,8 @@ type Response struct {
 	// At is when the report arrived, by the operator's clock.
 	At     time.Time
 	Report report.Report
+	// IsOutdated is set by For if the relay runs with a previous configuration.
+	IsOutdated bool
 }
 
 // sampledAt is when the backlog was sampled, by the operator's clock.
@@ -212,7 +220,7 @@ func (o Observation) RateLimited() bool {
 }
 
 func (f *fleet) observe(now time.Time, limit time.Duration) Observation {
-	o := Observation{At: f.polledAt, Running: len(f.relays)}
+	o := Observation{At: f.polledAt, Running: len(f.relays), pods: f.relays}
 	var failures []error
 	for _, r := range f.relays {
 		switch {

@@ -330,6 +330,10 @@ func (p *Poller) record(t target, pods []corev1.Pod, results map[types.UID]relay
 			latest.last = previous.last
 		}
 		latest.isStarting, latest.isReady = isStarting(&pods[i]), isReady(&pods[i])
+		latest.name, latest.createdAt, latest.configuration = pods[i].Name, pods[i].CreationTimestamp.Time, previous.configuration
+		if latest.configuration == "" {
+			latest.configuration = resources.Configuration(pods[i].Labels, &pods[i].Spec)
+		}
 		relays[pods[i].UID] = latest
 	}
 	f.polling = false

@@ -27,6 +27,9 @@ type relay struct {
 	failure error
 	// isStarting and isReady describe the pod at the fleet's last poll.
 	isStarting, isReady bool
+	// These never change. configuration is the pod's resources.Configuration.
+	name, configuration string
+	createdAt           time.Time
 }
 
 // chooseSubset selects at most subsetSize pods to poll. It prefers unhealthy relays, so that

@@ -13,13 +13,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 
 	"github.com/relayfleet/relayfleet/controllers/decoding"
+	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
 // stripPod drops fields that the operator does not read. With a thousand fleets, pod specs are most
 // of the cache.
 func stripPod(object any) (any, error) {
 	if pod, ok := object.(*corev1.Pod); ok {
-		pod.ManagedFields, pod.Annotations, pod.Spec = nil, nil, corev1.PodSpec{}
+		pod.ManagedFields, pod.Annotations, pod.Spec = nil, nil, corev1.PodSpec{Volumes: resources.CredentialVolumesOf(&pod.Spec)}
 	}
 	return object, nil
 }

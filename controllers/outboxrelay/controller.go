@@ -64,12 +64,13 @@ type reconciler struct {
 
 // relayScope holds the inputs and results of one reconcile of an OutboxRelay.
 type relayScope struct {
-	relay       *v1alpha1.OutboxRelay
-	state       *relayState
-	now         time.Time
-	observation backlog.Observation
-	policy      scaling.Policy
-	decision    scaling.Decision
+	relay *v1alpha1.OutboxRelay
+	state *relayState
+	now   time.Time
+	// polled has the reports of all relays, and observation those that bear on the current spec.
+	polled, observation backlog.Observation
+	policy              scaling.Policy
+	decision            scaling.Decision
 	// drain is the estimated time until the backlog is cleared. It is valid only if drains is set.
 	drain    time.Duration
 	drains   bool
@@ -119,7 +120,8 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconciling.StalledResult(r.reportStalled(ctx, &relay, problem))
 	}
 	s := &relayScope{relay: &relay, state: r.states.Of(request.NamespacedName, relay.UID), now: r.now()}
-	s.observation = r.poller.Observation(s.now, relay.UID)
+	s.polled = r.poller.Observation(s.now, relay.UID)
+	s.observation = s.polled
 	if s.observation.At.IsZero() && relay.Status.ObservedGeneration > 0 {
 		// A new leader has no reports yet, so the stored status is better. The first poll triggers the
 		// next reconcile.
@@ -128,6 +130,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	for _, step := range []func(context.Context, *relayScope) error{
 		r.loadState,
 		r.keepImplicitDefaults,
+		r.selectReports,
 		r.findAdoptedRelays,
 		r.adoptChildren,
 		r.updateCommonMetadata,
@@ -139,6 +142,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.applySettings,
 		r.provision,
 		r.applyDeployment,
+		r.selectReports, // The pod template may have changed.
 		r.removeOldSettings,
 		r.applyDisruptionBudget,
 		r.applyNetworkPolicy,

@@ -1,6 +1,7 @@
 package outboxrelay
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -9,7 +10,35 @@ import (
 
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/children"
+	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// selectReports tells the relays of the current spec from previous ones. No relay is current while
+// the Deployment is behind the spec, for example until a provisioning Job has succeeded. A fleet
+// that only waits for an operator upgrade is not behind.
+func (r *reconciler) selectReports(_ context.Context, s *relayScope) error {
+	if s.deployment == nil {
+		return nil
+	}
+	spec, err := children.HashOf(podRelevantSpec(&s.relay.Spec))
+	if err != nil {
+		return err
+	}
+	current := ""
+	if !s.changedByUser(s.deployment.Annotations[annotationSpec], spec) {
+		template := &s.deployment.Spec.Template
+		current = resources.Configuration(template.Labels, &template.Spec)
+	}
+	s.observation = s.polled.For(current)
+	return nil
+}
+
+// These messages stand in for those that take names from the spec, which would be false if only
+// relays with a previous configuration have reported.
+const (
+	outdatedProblemMessage = "relays with the previous configuration report this problem, and their log has the details"
+	outdatedSuccessMessage = "relays with the previous configuration find no problem, and no new relay has checked this yet"
 )
 
 // isRolledOut reports whether all pods have the current template. It ignores the size, because

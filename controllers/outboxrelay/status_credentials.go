@@ -6,7 +6,6 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
-	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -44,8 +43,8 @@ func (s *relayScope) warnOfRefusedCredentials(status *v1alpha1.OutboxRelayStatus
 			continue
 		}
 		cause := "the collector's credentials are missing, malformed or refused: correct the objects that spec.tracing.collector names"
-		if d.dependency != problem.Collector {
-			cause = remedies.Message(d.dependency.Row(refused.code), &s.relay.Spec, refused.details)
+		if d.dependency != problem.Collector || refused.isOutdated {
+			cause = refused.cause(&s.relay.Spec, d.dependency.Row(refused.code))
 		}
 		s.set(status, d.condition, metav1.ConditionTrue, d.reason,
 			"running relays continue with their previous login, but a relay that restarts cannot connect: "+cause)

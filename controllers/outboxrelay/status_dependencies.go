@@ -28,16 +28,29 @@ type fleetHealth struct {
 	lasted time.Duration
 	// explanation replaces the problem's standard message, if it is set.
 	explanation string
+	// advice follows the message, and has a command that prints the fix.
+	advice string
+	// isOutdated is set if only relays with a previous configuration report the code.
+	isOutdated bool
+}
+
+// cause describes the problem with the names in the spec, if they are those that the relays use.
+func (h fleetHealth) cause(spec *v1alpha1.OutboxRelaySpec, row problem.Row) string {
+	switch {
+	case h.isOutdated:
+		return outdatedProblemMessage
+	case h.explanation != "":
+		return h.explanation
+	default:
+		return remedies.Message(row, spec, h.details) + h.advice
+	}
 }
 
 // message describes the problem for a condition. It omits the number of affected relays: a large
 // fleet is sampled, so it changes with each poll.
 func (h fleetHealth) message(spec *v1alpha1.OutboxRelaySpec, row problem.Row) string {
-	text := h.explanation
-	if text == "" {
-		text = remedies.Message(row, spec, h.details)
-	}
-	if h.affected < h.answered {
+	text := h.cause(spec, row)
+	if h.affected < h.answered && !h.isOutdated {
 		text = "some of the relays: " + text
 	}
 	return text
@@ -49,6 +62,16 @@ func databaseHealth(o backlog.Observation) fleetHealth {
 
 func schemaHealth(o backlog.Observation) fleetHealth {
 	return combineHealth(o, func(r report.Report) report.Health { return r.Schema })
+}
+
+// schemaHealthWithAdvice adds the command that examines the table from a current relay. The plugin
+// repeats it as the next step.
+func (s *relayScope) schemaHealthWithAdvice() fleetHealth {
+	h := schemaHealth(s.observation)
+	if pod := s.observation.CurrentPod; pod != "" {
+		h.advice = "; this prints the fix: " + resources.ExecCommand(s.relay.Namespace, pod, "schema check")
+	}
+	return h
 }
 
 func brokerHealth(o backlog.Observation) fleetHealth {
@@ -65,9 +88,25 @@ func registryHealth(o backlog.Observation) fleetHealth {
 	})
 }
 
-// combineHealth picks the most frequent problem. A healthy relay does not hide the problem of
-// another one.
+// combineHealth combines the reports about one dependency. A problem of current relays comes first.
+// Previous relays count while they publish, and otherwise until a current relay has checked, so
+// that a rollout which cannot start hides no outage.
 func combineHealth(o backlog.Observation, pick func(report.Report) report.Health) fleetHealth {
+	current := mostFrequentProblem(o.Current(), pick)
+	if current.answered > 0 {
+		o = o.CurrentOrPublishing()
+	}
+	all := mostFrequentProblem(o, pick)
+	if current.affected > 0 {
+		all.code, all.details, all.lasted = current.code, current.details, current.lasted
+	}
+	all.isOutdated = all.code != current.code
+	return all
+}
+
+// mostFrequentProblem picks the problem that most relays report. A healthy relay does not hide the
+// problem of another one.
+func mostFrequentProblem(o backlog.Observation, pick func(report.Report) report.Health) fleetHealth {
 	found := fleetHealth{code: problem.Unchecked}
 	byCode := map[problem.Code]*fleetHealth{}
 	for _, answer := range o.Responses {
@@ -118,12 +157,12 @@ func newConnectionsMessage(spec *v1alpha1.OutboxRelaySpec, refused fleetHealth) 
 	if refused.code == problem.Unreachable {
 		text += "; the server may be in a smart shutdown, which waits for these sessions and delays a failover"
 	}
-	return text + "; last seen: " + remedies.Message(problem.Database.Row(refused.code), spec, refused.details)
+	return text + "; last seen: " + refused.cause(spec, problem.Database.Row(refused.code))
 }
 
 func (s *relayScope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {
 	message := "table " + remedies.TableName(&s.relay.Spec) + " can serve as an outbox" + remedies.WarningsNote(s.observation.Findings())
-	s.setHealth(status, v1alpha1.ConditionSchemaValid, schemaHealth(s.observation), problem.Schema, conditions.ReasonValid, message)
+	s.setHealth(status, v1alpha1.ConditionSchemaValid, s.schemaHealthWithAdvice(), problem.Schema, conditions.ReasonValid, message)
 }
 
 func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
@@ -183,6 +222,9 @@ func (s *relayScope) setHealth(
 ) {
 	switch h.code {
 	case problem.OK:
+		if h.isOutdated && !conditions.IsWarning(&metav1.Condition{Status: metav1.ConditionTrue, Reason: reason}) {
+			message = outdatedSuccessMessage
+		}
 		s.set(status, condition, metav1.ConditionTrue, reason, message)
 	case problem.Unchecked:
 		s.set(status, condition, metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has checked this yet")
@@ -198,24 +240,30 @@ type dependencyProblem struct {
 }
 
 // dependencyProblems returns the problems that relays report, in the order in which they must be
-// fixed.
+// fixed. Those of previous relays come last.
 func (s *relayScope) dependencyProblems() []dependencyProblem {
-	var list []dependencyProblem
+	var current, outdated []dependencyProblem
 	for _, dependency := range []struct {
 		health fleetHealth
 		name   problem.Dependency
 	}{
 		{databaseHealth(s.observation), problem.Database},
-		{schemaHealth(s.observation), problem.Schema},
+		{s.schemaHealthWithAdvice(), problem.Schema},
 		{s.ownershipHealth(), problem.Ownership},
 		{brokerHealth(s.observation), problem.Broker},
 		{registryHealth(s.observation), problem.Registry},
 	} {
-		if dependency.health.affected > 0 {
-			list = append(list, dependencyProblem{dependency.health, dependency.name.Row(dependency.health.code)})
+		if dependency.health.affected == 0 {
+			continue
+		}
+		p := dependencyProblem{dependency.health, dependency.name.Row(dependency.health.code)}
+		if p.health.isOutdated {
+			outdated = append(outdated, p)
+		} else {
+			current = append(current, p)
 		}
 	}
-	return list
+	return append(current, outdated...)
 }
 
 // setNotificationsHeard reports whether relays receive PostgreSQL notifications. The condition

@@ -3,6 +3,7 @@ package outboxrelay
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -94,10 +95,11 @@ func needsUser(recovery problem.Recovery, lasted time.Duration) bool {
 }
 
 // whyRelaysAreStalled returns the reason and message of the condition Stalled, or empty strings.
-// The grace period restarts with each new spec, because the previous relays report their problem
-// until they are replaced.
+// Only problems of current relays count. The grace period restarts with each new spec, because a
+// change such as spec.provision can fix a problem without replacing the relays.
 func (s *relayScope) whyRelaysAreStalled() (reason, message string) {
-	problems, specAge := s.dependencyProblems(), s.now.Sub(s.state.specChangedAt)
+	problems := slices.DeleteFunc(s.dependencyProblems(), func(p dependencyProblem) bool { return p.health.isOutdated })
+	specAge := s.now.Sub(s.state.specChangedAt)
 	for _, p := range problems {
 		if needsUser(p.row.Recovery, min(p.health.lasted, specAge)) {
 			return p.row.Reason, p.health.message(&s.relay.Spec, p.row)

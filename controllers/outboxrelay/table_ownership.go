@@ -98,7 +98,11 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	}
 	spec, seen := &s.relay.Spec, s.observation.Ownership(problem.OK)
 	table, isUnprotected := "table "+remedies.TableName(spec), spec.Destination.IsProtected() && !s.isProtectionInEffect()
-	switch h := s.ownershipHealth(); {
+	h := s.ownershipHealth()
+	if h.isOutdated {
+		table = "the previous relays' table"
+	}
+	switch {
 	case h.code == problem.TableOwnedBy || h.code == problem.DestinationProtected:
 		set(metav1.ConditionFalse, string(h.code), ownershipMessage(spec, h))
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction && isUnprotected:

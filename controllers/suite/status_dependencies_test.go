@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -123,7 +124,8 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 			pod := f.pod(o, tc.change)
 			f.startOperator()
 			f.markDeployed(1)
-			require.Equal(t, tc.message, f.waitFor(tc.condition, metav1.ConditionFalse, tc.reason).Message)
+			message, _, _ := strings.Cut(f.waitFor(tc.condition, metav1.ConditionFalse, tc.reason).Message, "; this prints")
+			require.Equal(t, tc.message, message)
 			value := metav1.ConditionFalse
 			if tc.ready == conditions.ReasonRelaysRunning {
 				value = metav1.ConditionTrue

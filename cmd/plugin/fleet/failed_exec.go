@@ -74,7 +74,8 @@ func (c *Cluster) RunInRelay(ctx context.Context, key client.ObjectKey, stdout i
 }
 
 // chooseRelay picks a running relay of the fleet, preferably a ready one. A relay that is not ready
-// may still reach the table, for example while its broker is down.
+// may still reach the table, for example while its broker is down. Among equals it picks the
+// newest, which during a rollout has the current configuration.
 func (c *Cluster) chooseRelay(ctx context.Context, key client.ObjectKey) (*corev1.Pod, error) {
 	relay, err := c.Get(ctx, key)
 	if err != nil {
@@ -89,6 +90,7 @@ func (c *Cluster) chooseRelay(ctx context.Context, key client.ObjectKey) (*corev
 	running := slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool {
 		return pod.DeletionTimestamp != nil || RelayContainer(&pod).State.Running == nil
 	})
+	slices.SortStableFunc(running, func(a, b corev1.Pod) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
 	switch {
 	case len(running) > 0:
 		return &running[max(0, slices.IndexFunc(running, isPodReady))], nil

@@ -75,8 +75,6 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 		return c != nil && c.Reason == reason
 	}
 	in := " -n " + relay.Namespace
-	// During a rollout, kubectl exec could pick a relay with the previous settings.
-	hasSurplusRelays := ptr.Deref(relay.Status.Replicas, 0) > ptr.Deref(desiredRelays(relay), 0)
 	switch {
 	case reason == conditions.ReasonPodsRefused:
 		return ""
@@ -92,15 +90,20 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 		return "`kubectl describe secrets" + in + "` lists the Secrets and their keys."
 	case reason == conditions.ReasonRelaysNotReady, reason == conditions.ReasonRolloutStuck, reason == conditions.ReasonRolloutInProgress:
 		return "Use `kubectl describe pods" + in + " -l " + PodSelector(relay).String() + "`."
-	case foundBy(v1alpha1.ConditionSchemaValid) && !hasSurplusRelays:
-		return "This prints the fix: `kubectl exec" + in + " deploy/" + resources.Name(relay) +
-			" -- " + relayProgram + " schema check --config " + relaySettings + "`."
+	case foundBy(v1alpha1.ConditionSchemaValid) && schemaCommand(relay) != "":
+		return "This prints the fix: " + schemaCommand(relay) + "."
 	case foundBy(v1alpha1.ConditionSchemaValid), foundBy(v1alpha1.ConditionDatabaseReachable), foundBy(v1alpha1.ConditionBrokerReachable),
 		foundBy(v1alpha1.ConditionSchemaRegistryReachable), foundBy(v1alpha1.ConditionPublishing), foundBy(v1alpha1.ConditionSpansExported):
 		return "The relays' errors are in " + command("logs", relay, "") + "."
 	default:
 		return ""
 	}
+}
+
+// schemaCommand returns the command in the message of SchemaValid, or "". The operator has chosen a
+// pod with the current configuration for it.
+func schemaCommand(relay *v1alpha1.OutboxRelay) string {
+	return resources.FindExecCommand(meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionSchemaValid).Message)
 }
 
 func desiredRelays(relay *v1alpha1.OutboxRelay) *int32 {
