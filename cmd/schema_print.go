@@ -33,12 +33,15 @@ const defaultRoleNote = `-- Note: the grants are for the role "relayfleet", whic
 func newSchemaPrint() *cobra.Command {
 	var f printFlags
 	c := &cobra.Command{
-		Use:   "print (--config FILE | --preset NAME)",
+		Use:   "print [--config FILE | --preset NAME]",
 		Short: "Prints the SQL that creates an outbox table, with indexes and grants",
 		Long: `Prints the SQL that creates an outbox table, with indexes and grants.
 
 It needs no database, so you can use it to write a migration. Create the role that gets the grants
 before you run the SQL.
+
+Without --config or --preset, it prints the preset Queue, whose payload is bytea unless you pass
+--payload.
 
 With --config, it prints what "relayfleet relay --create" would create for that settings file. The
 payload is then json, --own-schema is on, and grants are printed only with --role.`,
@@ -77,10 +80,8 @@ func (f *printFlags) ddl() (string, error) {
 		return "", err
 	}
 	switch {
-	case f.preset != "": // --preset overrides RELAYFLEET_CONFIG.
+	case f.preset != "" || f.source.config == "": // --preset overrides RELAYFLEET_CONFIG.
 		return f.presetDDL()
-	case f.source.config == "":
-		return "", errors.New("--preset is required, or a settings file in --config")
 	case f.byKey || f.byPriority || f.retention:
 		return "", errors.New("--ordering-key, --priority and --retention are for --preset: with --config, the settings file decides")
 	}
@@ -103,7 +104,8 @@ func (f *printFlags) presetDDL() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return f.changes.Print(f.preset, outbox.Table(table), use)
+	preset := cmp.Or(f.preset, string(settings.PresetQueue))
+	return f.changes.Print(preset, outbox.Table(table), use)
 }
 
 // settingsDDL returns the DDL for a settings file. Omitted flags default to what `relay --create`

@@ -88,6 +88,14 @@ func TestSchemaPrintAddsTheJournalForExactlyOnce(t *testing.T) {
 	require.ErrorContains(t, err, "neither AtLeastOnce nor ExactlyOnce")
 }
 
+func TestSchemaPrintDefaultsToQueue(t *testing.T) {
+	want, err := run(t, "schema", "print", "--retention", "--preset", "Queue")
+	require.NoError(t, err)
+	text, err := run(t, "schema", "print", "--retention")
+	require.NoError(t, err)
+	require.Equal(t, want, text)
+}
+
 func TestSchemaPrintTakesASettingsFile(t *testing.T) {
 	config := filepath.Join(t.TempDir(), "relay.yaml")
 	require.NoError(t, os.WriteFile(config, []byte("version: 2\ntable: {schema: shop, name: events}\n"), 0o600))
@@ -101,8 +109,6 @@ func TestSchemaPrintTakesASettingsFile(t *testing.T) {
 	require.ErrorContains(t, err, "the settings file decides")
 	_, err = run(t, "schema", "print", "--config", config, "--preset", "Lab")
 	require.Error(t, err)
-	_, err = run(t, "schema", "print")
-	require.ErrorContains(t, err, "--preset is required")
 
 	t.Setenv("RELAYFLEET_CONFIG", config)
 	text, err = run(t, "schema", "print", "--table", "other", "--payload", "bytea", "--own-schema=false", "--role", "relay")
