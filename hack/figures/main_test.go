@@ -56,6 +56,17 @@ func TestPlaceTables(t *testing.T) {
 	require.ErrorContains(t, err, "no results for table empty")
 }
 
+func TestSummaryShowsKillsByIsolationLevel(t *testing.T) {
+	summary := summaryTable(results.Run{Kills: []results.Kills{
+		{Contender: results.TwoRelays, Consumer: "default"},
+		{Contender: results.DebeziumExactlyOnce, Consumer: "read_committed"},
+		{Contender: results.DebeziumExactlyOnce, Consumer: "default", Duplicates: 634},
+		{Contender: results.TwoPollers, Consumer: "default", Duplicates: 8572, OutOfOrder: 11916},
+	}})
+	assert.Contains(t, summary.rows, []string{"duplicates under kills", "0", "0 with `read_committed`, 634 without", notMeasured, "8,572"})
+	assert.Contains(t, summary.rows, []string{"events out of order under kills", "0", "0", notMeasured, "11,916"})
+}
+
 func TestMeasuredKeepsAtMostThreeDigits(t *testing.T) {
 	for value, want := range map[float64]string{0: "0.0", 5.34: "5.3", 9.96: "10", 418.4: "418", 999.7: "1,000", 75_899: "75,900", 1_004_999: "1,000,000"} {
 		assert.Equal(t, want, measured(value))

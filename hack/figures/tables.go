@@ -75,12 +75,35 @@ func summaryTable(run results.Run) table {
 		}
 		t.add(cells...)
 	}
+	add("duplicates under kills", func(c results.Contender) string {
+		return underKills(run, c, func(k results.Kills) int { return k.Duplicates })
+	})
+	add("events out of order under kills", func(c results.Contender) string {
+		return underKills(run, c, func(k results.Kills) int { return k.OutOfOrder })
+	})
 	at := " at " + results.RateName(summaryRate)
 	add("latency"+at+", p50 / p99, ms", func(c results.Contender) string { return percentiles(run.RateOf(c, summaryRate)) })
 	add("database CPU"+at+", ms/s", func(c results.Contender) string { return measured(run.RateOf(c, summaryRate).DatabaseCPUMsPerSecond) })
-	add("draining a backlog, events/s", func(c results.Contender) string { return measured(run.DrainOf(c).EventsPerSecond) })
+	backlog := count(run.DrainOf(results.TwoRelays).Events)
+	add("draining "+backlog+" events, events/s", func(c results.Contender) string { return measured(run.DrainOf(c).EventsPerSecond) })
 	add("memory per process, MB", func(c results.Contender) string { return measured(run.DrainOf(c).PeakMB) })
 	return t
+}
+
+// underKills is a contender's count of faulty events. It gives both isolation levels if their
+// consumers got different counts, which only happens with Kafka transactions.
+func underKills(run results.Run, c results.Contender, faultsOf func(results.Kills) int) string {
+	byConsumer := map[string]string{"default": notMeasured}
+	for _, k := range run.Kills {
+		if k.Contender == c {
+			byConsumer[k.Consumer] = count(faultsOf(k))
+		}
+	}
+	uncommitted, committed := byConsumer["default"], byConsumer["read_committed"]
+	if committed == "" || committed == uncommitted {
+		return uncommitted
+	}
+	return committed + " with `read_committed`, " + uncommitted + " without"
 }
 
 func insertsTable(run results.Run) table {
