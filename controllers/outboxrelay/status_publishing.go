@@ -31,7 +31,7 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 		}
 		set(metav1.ConditionFalse, reason, message)
 	case verdict.Code == problem.OK:
-		set(metav1.ConditionTrue, conditions.ReasonProgressing, "the relays find nothing that stops publishing")
+		set(metav1.ConditionTrue, conditions.ReasonProgressing, "the relays report no publishing problems")
 	default:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported yet whether events are being published")
 	}

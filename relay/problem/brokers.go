@@ -30,7 +30,7 @@ var brokerUnreachableSteps = []Variant{
 		"then the host and port in spec.kafka.bootstrapServers, then the network"},
 	{DetailBrokerSilent, "{brokers} accepts TCP connections, but does not answer: check that the broker is running, " +
 		"that the port in spec.kafka.bootstrapServers is Kafka's, and whether it needs spec.kafka.tls"},
-	{DetailNotKafka, "{brokers} answers in another protocol than Kafka's: " +
+	{DetailNotKafka, "{brokers} does not speak the Kafka protocol: " +
 		"put a broker's port for clients into spec.kafka.bootstrapServers"},
 	{DetailSASLMissing, "{brokers} hangs up when asked for metadata without a login: " +
 		"unless the broker is restarting, it wants a SASL login, so set spec.kafka.authentication"},

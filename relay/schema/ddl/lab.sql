@@ -1,4 +1,4 @@
--- The recovery lab's table has no attempt counter, FAILED status or claim token. Attempts are
+-- This minimal table has no attempt counter, FAILED status or claim token. Attempts are
 -- unlimited, and a permanent error is retried at the longest backoff. A poison event crashes one
 -- relay per lease (published alone from generation 3 on). After a lost commit, only the server's
 -- start time tells an old claim from a new one. Adding the columns of the Relayfleet table removes
