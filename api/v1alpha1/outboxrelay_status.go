@@ -117,8 +117,9 @@ type Summary struct {
 	// +optional
 	Ordering string `json:"ordering,omitempty"`
 
-	// lagSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds. Absent while the
-	// backlog is unknown.
+	// lagSeconds is the backlog age, shown as LAG. It moves in steps: when the age doubles or halves,
+	// or else every ten minutes. The metric relayfleet_fleet_backlog_age_seconds has the exact age.
+	// Absent while the backlog is unknown.
 	// +optional
 	LagSeconds *int64 `json:"lagSeconds,omitempty"`
 
@@ -180,7 +181,7 @@ type TopicStatus struct {
 // BacklogStatus is one sample of the backlog.
 type BacklogStatus struct {
 	// oldestEligibleAgeSeconds is the backlog age: how long the oldest event that can be published
-	// has been due. Scaling is based on it.
+	// has been due. It moves in steps, like summary.lagSeconds. Scaling uses the exact age.
 	// +optional
 	OldestEligibleAgeSeconds *int64 `json:"oldestEligibleAgeSeconds,omitempty"`
 

@@ -6932,8 +6932,9 @@ spec:
                     type: integer
                   oldestEligibleAgeSeconds:
                     description: 'oldestEligibleAgeSeconds is the backlog age: how
-                      long the oldest event that can be published has been due. Scaling
-                      is based on it.'
+                      long the oldest event that can be published has been due. It
+                      moves in steps, like summary.lagSeconds. Scaling uses the exact
+                      age.'
                     format: int64
                     type: integer
                   oldestUnsentAgeSeconds:
@@ -7349,8 +7350,10 @@ spec:
                     format: int64
                     type: integer
                   lagSeconds:
-                    description: lagSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds.
-                      Absent while the backlog is unknown.
+                    description: 'lagSeconds is the backlog age, shown as LAG. It
+                      moves in steps: when the age doubles or halves, or else every
+                      ten minutes. The metric relayfleet_fleet_backlog_age_seconds
+                      has the exact age. Absent while the backlog is unknown.'
                     format: int64
                     type: integer
                   oldestUnsentSeconds:

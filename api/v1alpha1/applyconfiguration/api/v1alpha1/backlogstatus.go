@@ -12,7 +12,7 @@ import (
 // BacklogStatus is one sample of the backlog.
 type BacklogStatusApplyConfiguration struct {
 	// oldestEligibleAgeSeconds is the backlog age: how long the oldest event that can be published
-	// has been due. Scaling is based on it.
+	// has been due. It moves in steps, like summary.lagSeconds. Scaling uses the exact age.
 	OldestEligibleAgeSeconds *int64 `json:"oldestEligibleAgeSeconds,omitempty"`
 	// oldestUnsentAgeSeconds is the age of the oldest row that is neither SENT nor FAILED,
 	// including the blocked rows and delayed retries that the backlog age leaves out.

@@ -16,8 +16,9 @@ type SummaryApplyConfiguration struct {
 	// ordering is the ordering mode in effect: Key, or None if events may overtake each
 	// other.
 	Ordering *string `json:"ordering,omitempty"`
-	// lagSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds. Absent while the
-	// backlog is unknown.
+	// lagSeconds is the backlog age, shown as LAG. It moves in steps: when the age doubles or halves,
+	// or else every ten minutes. The metric relayfleet_fleet_backlog_age_seconds has the exact age.
+	// Absent while the backlog is unknown.
 	LagSeconds *int64 `json:"lagSeconds,omitempty"`
 	// blocked is backlog.blocked. Absent while the backlog is unknown.
 	Blocked *int64 `json:"blocked,omitempty"`
