@@ -109,7 +109,7 @@ func New(ctx context.Context, config *rest.Config, o Options) (manager.Manager, 
 	if err := awaitAPIServer(ctx, config, ctrllog.Log); err != nil {
 		return nil, err
 	}
-	m, err := manager.New(config, managerOptions(scheme, o))
+	m, err := manager.New(config, managerOptions(ctx, scheme, o))
 	if err != nil {
 		return nil, fmt.Errorf("create the manager: %w", err)
 	}
@@ -147,13 +147,19 @@ func New(ctx context.Context, config *rest.Config, o Options) (manager.Manager, 
 	)
 }
 
-func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
+func managerOptions(ctx context.Context, scheme *runtime.Scheme, o Options) manager.Options {
 	ours := cache.ByObject{Label: labels.SelectorFromSet(labels.Set{resources.LabelManagedBy: resources.FieldOwner})}
 	pods := ours
 	pods.Transform = stripPod
 	return manager.Options{
-		Scheme:   scheme,
-		NewCache: newTolerantCache,
+		Scheme: scheme,
+		NewCache: func(config *rest.Config, options cache.Options) (cache.Cache, error) {
+			tolerant, err := newTolerantCache(config, options)
+			if err != nil {
+				return nil, err
+			}
+			return withLabelIndexes(ctx, tolerant)
+		},
 		Cache: cache.Options{
 			DefaultTransform: cache.TransformStripManagedFields(),
 			ByObject: map[client.Object]cache.ByObject{

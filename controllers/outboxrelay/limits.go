@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -31,10 +32,15 @@ func (l Limits) check() error {
 	return nil
 }
 
+// admissionDelay is how long a fleet must stay within the namespace's limit before its reconciles
+// stop counting the others. Only an older fleet could displace it, and by then the cache has all
+// that were created in the same second.
+const admissionDelay = time.Minute
+
 // checkFleetLimit sets the condition Stalled on a resource beyond the namespace's limit. Its
 // existing relays keep publishing.
 func (r *reconciler) checkFleetLimit(ctx context.Context, s *relayScope) error {
-	if r.limits.Fleets == 0 {
+	if r.limits.Fleets == 0 || s.state.isAdmitted {
 		return nil
 	}
 	var list v1alpha1.OutboxRelayList
@@ -48,6 +54,10 @@ func (r *reconciler) checkFleetLimit(ctx context.Context, s *relayScope) error {
 		}
 	}
 	if older < r.limits.Fleets {
+		if s.state.withinFleetLimitSince.IsZero() {
+			s.state.withinFleetLimitSince = s.now
+		}
+		s.state.isAdmitted = s.now.Sub(s.state.withinFleetLimitSince) >= admissionDelay
 		return nil
 	}
 	return reconciling.Stalled(conditions.ReasonTooManyFleets, fmt.Sprintf(

@@ -67,6 +67,9 @@ func Add(ctx context.Context, m manager.Manager, o Options) error {
 			return fmt.Errorf("start the poller's informers: %w", err)
 		}
 	}
+	if err := m.GetFieldIndexer().IndexField(ctx, &v1alpha1.OutboxRelay{}, tagIndex, indexByTag); err != nil {
+		return fmt.Errorf("index fleets by their tag: %w", err)
+	}
 	fleets := newFleetMetrics()
 	if err := o.Metrics.Register(fleets); err != nil {
 		return fmt.Errorf("register metrics: %w", err)

@@ -44,6 +44,10 @@ type relayState struct {
 	// annotations are those last applied to the Deployment.
 	annotations map[string]string
 	lease       lease.Peaks
+	// withinFleetLimitSince is when the fleet was first counted among those that its namespace may
+	// have, or zero. isAdmitted is set once that can no longer change.
+	withinFleetLimitSince time.Time
+	isAdmitted            bool
 	// upgradeQueued is set once the wait for an upgrade has been logged.
 	upgradeQueued bool
 	// adoptedRelaysSeen is when relays of an earlier resource of this name last ran.

@@ -53,21 +53,28 @@ func (r *reconciler) findTableOwner(ctx context.Context, s *relayScope) error {
 			tags = append(tags, a.Report.Table.Details...)
 		}
 	}
-	if len(tags) == 0 {
-		return nil
-	}
-	var list v1alpha1.OutboxRelayList
-	if err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace), client.UnsafeDisableDeepCopy); err != nil {
-		return fmt.Errorf("list the namespace's resources: %w", err)
-	}
-	for i := range list.Items {
-		other := &list.Items[i]
-		tag := fmt.Sprintf("%08x", settings.Fleet{UID: string(other.UID)}.Tag())
-		if other.UID != s.relay.UID && slices.Contains(tags, tag) {
-			s.owner = other.Name
+	slices.Sort(tags)
+	for _, tag := range slices.Compact(tags) {
+		var list v1alpha1.OutboxRelayList
+		err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace),
+			client.MatchingFields{tagIndex: tag}, client.UnsafeDisableDeepCopy)
+		if err != nil {
+			return fmt.Errorf("find the table's owner: %w", err)
+		}
+		for i := range list.Items {
+			if other := &list.Items[i]; other.UID != s.relay.UID {
+				s.owner = other.Name
+			}
 		}
 	}
 	return nil
+}
+
+// tagIndex is the cache's index of OutboxRelays by the tag that relays report.
+const tagIndex = "tag"
+
+func indexByTag(relay client.Object) []string {
+	return []string{fmt.Sprintf("%08x", settings.Fleet{UID: string(relay.GetUID())}.Tag())}
 }
 
 func (s *relayScope) tableState() scaling.TableState {

@@ -42,6 +42,9 @@ func Next(now time.Time, fleets []Fleet, maxConcurrent int) []types.NamespacedNa
 			maxConcurrent--
 		}
 	}
+	if maxConcurrent <= 0 { // Every waiting fleet asks at each reconcile, and mostly gets this answer.
+		return nil
+	}
 	slices.SortFunc(waiting, func(a, b Fleet) int {
 		if a.Healthy != b.Healthy {
 			if a.Healthy {
@@ -52,7 +55,7 @@ func Next(now time.Time, fleets []Fleet, maxConcurrent int) []types.NamespacedNa
 		return cmp.Or(strings.Compare(a.Name.Namespace, b.Name.Namespace), strings.Compare(a.Name.Name, b.Name.Name))
 	})
 	var names []types.NamespacedName
-	for _, f := range waiting[:min(len(waiting), max(0, maxConcurrent))] {
+	for _, f := range waiting[:min(len(waiting), maxConcurrent)] {
 		names = append(names, f.Name)
 	}
 	return names
