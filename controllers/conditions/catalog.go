@@ -370,7 +370,7 @@ var Catalog = []Condition{
 			{
 				ReasonCatchingUp, "False",
 				"The backlog is over its target, but is draining as planned. " +
-					"The message and `status.summary.drainSeconds` show the time left.",
+					"The message and `status.summary.drainSeconds` estimate when it clears.",
 				"Wait. The fleet needs no more relays.",
 			},
 			{

@@ -3,6 +3,7 @@ package outboxrelay
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -31,7 +32,7 @@ func (r *reconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1a
 		switch {
 		case needsAttention(now) && !isAlreadyReported:
 			recorded[now.Reason] = true
-			r.events.Eventf(relay, nil, corev1.EventTypeWarning, now.Reason, "Check", "%s", now.Message)
+			r.events.Eventf(relay, nil, eventTypeOf(now), now.Reason, "Check", "%s", now.Message)
 		case now.Status == info.Healthy && !needsAttention(now) && needsAttention(was): // The problem has just cleared.
 			r.events.Eventf(relay, nil, corev1.EventTypeNormal, now.Reason, "Check", "%s: %s", info.Name, now.Message)
 		}
@@ -47,6 +48,15 @@ func (r *reconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1a
 
 func needsAttention(c *metav1.Condition) bool {
 	return conditions.IsUnhealthy(c) || conditions.IsWarning(c)
+}
+
+// eventTypeOf returns the type of the event for a condition that needs attention. A backlog that
+// drains as planned is still over its target, but nobody has to act.
+func eventTypeOf(c *metav1.Condition) string {
+	if c.Reason == conditions.ReasonCatchingUp {
+		return corev1.EventTypeNormal
+	}
+	return corev1.EventTypeWarning
 }
 
 // recordCreated records what a Job of spec.provision has created, once for each Job.
@@ -90,7 +100,25 @@ func (r *reconciler) recordScaleEvent(relay *v1alpha1.OutboxRelay, before, after
 	if to < from {
 		action = "ScaleDown"
 	}
-	r.events.Eventf(relay, nil, corev1.EventTypeNormal, after.Scaling.Reason, action, "%s", after.Scaling.Message)
+	reason, message := explainStep(from, to, after.Scaling)
+	r.events.Eventf(relay, nil, corev1.EventTypeNormal, reason, action, "%s", message)
+}
+
+// explainStep returns the reason and the message of the event for a change of size. The message
+// always begins with the two sizes.
+func explainStep(from, to int32, status *v1alpha1.ScalingStatus) (reason, message string) {
+	step := scaling.DescribeStep(from, to)
+	switch reason := scaling.Reason(status.Reason); {
+	case strings.HasPrefix(status.Message, step):
+		return status.Reason, status.Message
+	case reason == scaling.Manual, reason == scaling.Suspended, reason == scaling.TableOwnedBy:
+		return status.Reason, step + "; " + status.Message
+	case len(status.Recent) > 0 && status.Recent[0].To == to:
+		// The status write after the step has failed, so the message belongs to a later decision.
+		return status.Recent[0].Reason, step
+	default:
+		return status.Reason, step
+	}
 }
 
 func scaled(before, after v1alpha1.OutboxRelayStatus) (from, to int32, changed bool) {

@@ -47,7 +47,7 @@ func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) 
 		set(metav1.ConditionFalse, conditions.ReasonRateLimited, fmt.Sprintf(
 			"the fleet has reached its rate limit of %d events a second, and %s", s.relay.Spec.MaxEventsPerSecond, aboveTarget))
 	case s.drainsAsPlanned(status, sample.Backlog.OldestEligibleAgeSeconds <= target):
-		set(metav1.ConditionFalse, conditions.ReasonCatchingUp, catchingUpMessage(*status.Scaling.EstimatedDrainSeconds))
+		set(metav1.ConditionFalse, conditions.ReasonCatchingUp, s.catchingUpMessage(*status.Scaling.EstimatedDrainSeconds))
 	default:
 		set(metav1.ConditionFalse, conditions.ReasonBacklogOverTarget, aboveTarget)
 	}
@@ -65,14 +65,11 @@ func (s *relayScope) drainsAsPlanned(status *v1alpha1.OutboxRelayStatus, isWithi
 	return decision.Reason == string(scaling.CatchingUp) || decision.Reason == string(scaling.Manual) || isEndOfDrain
 }
 
-// catchingUpMessage says how long the backlog still takes to drain. The time keeps changing, so
+// catchingUpMessage says when the backlog will have drained. The estimate keeps changing, so
 // shouldWriteStatus treats this message as a measurement, which causes no immediate write.
-func catchingUpMessage(secondsLeft int64) string {
-	const conclusion = "the backlog drains as planned"
-	if secondsLeft < 120 {
-		return fmt.Sprintf("%s, with about %d s left", conclusion, max(1, secondsLeft))
-	}
-	return fmt.Sprintf("%s, with about %d min left", conclusion, (secondsLeft+30)/60)
+func (s *relayScope) catchingUpMessage(secondsLeft int64) string {
+	end := s.now.Add(time.Duration(secondsLeft) * time.Second)
+	return "the backlog drains as planned, and clears at about " + scaling.TimeOfDay(end)
 }
 
 // catchingUp returns the condition BacklogWithinTarget if it has the reason CatchingUp, or else

@@ -69,13 +69,14 @@ func TestBacklogThatDrainsAsPlannedSaysSo(t *testing.T) {
 	t.Parallel()
 	next := func(before v1alpha1.OutboxRelayStatus, age float64, reason scaling.Reason, left time.Duration) v1alpha1.OutboxRelayStatus {
 		s := runningScope(func(r *report.Report) { r.Backlog.OldestEligibleAgeSeconds = age })
+		s.now = time.Date(2026, 3, 1, 13, 0, 0, 0, time.FixedZone("CET", 3600))
 		s.decision, s.drain, s.drains, s.policy.CatchUp = scaling.Decision{Desired: 1, Reason: reason}, left, true, 5*time.Minute
 		return s.status(before)
 	}
 	first := next(v1alpha1.OutboxRelayStatus{}, 136, scaling.CatchingUp, 4*time.Minute)
 	require.Equal(t, "Behind CatchingUp", headlineOf(first))
 	require.Equal(t, new(int64(240)), first.Summary.DrainSeconds)
-	require.Equal(t, "the backlog drains as planned, with about 4 min left", catchingUp(&first).Message)
+	require.Equal(t, "the backlog drains as planned, and clears at about 12:04:00 UTC", catchingUp(&first).Message)
 	require.False(t, shouldWriteStatus(first, next(first, 136, scaling.CatchingUp, 3*time.Minute), time.Minute), "the time left moves in steps")
 	require.True(t, shouldWriteStatus(first, next(first, 136, scaling.CatchingUp, 2*time.Minute), time.Minute))
 

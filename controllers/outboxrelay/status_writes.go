@@ -58,7 +58,7 @@ func withoutMeasurements(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelay
 		s.Summary.Blocked, s.Summary.OldestUnsentSeconds, s.Summary.DrainSeconds = nil, nil, nil
 	}
 	if c := catchingUp(&s); c != nil {
-		c.Message = "" // The message contains the remaining time, which is a measurement.
+		c.Message = "" // The message contains the estimated end, which is a measurement.
 	}
 	if s.Scaling != nil {
 		// A new size is written at once, but its explanation is not, because that can change with

@@ -61,10 +61,10 @@ func (c Caps) byOperator(d Decision) Decision {
 	// If maxReplicas is just as low, that limit is reported instead of the operator's.
 	specAllowsMore := d.Reason == Manual || c.MaxReplicas > c.Operator
 	if d.Recommended > c.Operator && specAllowsMore {
-		if d.LimitedBy == "" {
-			d.Message += "; the operator limits each fleet to " + relays(c.Operator)
-		}
 		d.LimitedBy = LimitOperator
+	}
+	if max(d.Recommended, c.Current) > c.Operator && specAllowsMore {
+		d.Message += "; the operator limits each fleet to " + relays(c.Operator)
 	}
 	return d
 }
@@ -78,6 +78,8 @@ func (c Caps) byShards(d Decision) Decision {
 	d.Desired, d.Recommended = c.Shards, c.uncapped(d)
 	if d.Recommended > c.Shards {
 		d.LimitedBy = LimitShards
+	}
+	if max(d.Recommended, c.Current) > c.Shards {
 		d.Message += fmt.Sprintf("; the table has %d shards, so more relays would be idle", c.Shards)
 	}
 	return d

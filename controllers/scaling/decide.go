@@ -83,9 +83,7 @@ func Decide(now time.Time, policy Policy, sample Sample, history History) Decisi
 	in := input{now: now, policy: policy, sample: sample, history: history, current: max(sample.Current, 0)}
 	// A size outside the bounds means that the user changed them, so no hold applies.
 	if bounded := policy.clamp(in.current); bounded != sample.Current {
-		return Decision{Desired: bounded, Recommended: bounded, Reason: WithinBounds, Message: fmt.Sprintf(
-			"scaling from %d to %s to stay between the minimum of %d and the maximum of %d",
-			in.current, relays(bounded), policy.MinReplicas, policy.maxSize())}
+		return in.moveWithinBounds(bounded)
 	}
 	in.wanted = in.current
 	if sample.fresh(now, policy) && !sample.outage() {
@@ -205,17 +203,36 @@ func (in input) peakRequired() int32 {
 // holdRules applies.
 func (in input) change() verdict {
 	switch {
+	case in.grows() && in.sample.Backlog.age() <= in.policy.TargetBacklogAge:
+		return in.resize(in.wanted, BacklogOverTarget, "the backlog age will exceed the target")
 	case in.grows():
-		return in.recommend(in.wanted, BacklogOverTarget, "scaling from %d to %s", in.current, relays(in.wanted))
+		return in.resize(in.wanted, BacklogOverTarget, "")
 	case in.reverts():
-		return in.recommend(in.wanted, ScaleUpIneffective, "the added relays did not increase throughput, "+
-			"so the size goes from %d back to %d", in.current, in.wanted)
+		return in.resize(in.wanted, ScaleUpIneffective, "the added relays did not increase throughput")
 	case in.shrinks():
-		to := max(in.wanted, in.peakRequired())
-		return in.recommend(to, BacklogLow, "scaling from %d to %s", in.current, relays(to))
+		return in.resize(max(in.wanted, in.peakRequired()), BacklogLow, "")
 	default:
 		return in.stay()
 	}
+}
+
+// resize recommends a size. The message states the step that the limits leave of it, and the cause
+// if there is one that the figures do not show.
+func (in input) resize(recommended int32, reason Reason, cause string) verdict {
+	size := in.allowed(recommended).size
+	message, conjunction := DescribeStep(in.current, size), ", because "
+	if size == in.current {
+		message, conjunction = fmt.Sprintf("the size stays %d", size), ", although "
+	}
+	if cause != "" {
+		message += conjunction + cause
+	}
+	return verdict{recommended, reason, message}
+}
+
+// DescribeStep returns the words with which a message about a change of size begins.
+func DescribeStep(from, to int32) string {
+	return fmt.Sprintf("scaling from %d to %s", from, relays(to))
 }
 
 // stay returns the verdict when the load calls for no change of size. Its reason is WithinTarget
@@ -233,18 +250,14 @@ func (in input) stay() verdict {
 			"the oldest row was already old when it arrived, or is delayed by something else", in.current)
 	case in.drainsWithin(in.policy.CatchUp):
 		left, _ := in.load.drain()
-		return in.hold(CatchingUp, "the backlog clears in %s, and the size stays %d", seconds(left), in.current)
+		return in.hold(CatchingUp, "the backlog clears at about %s, and the size stays %d", TimeOfDay(in.now.Add(left)), in.current)
 	default:
 		return in.hold(Stabilizing, "the size stays %d until the rates show whether the backlog clears in time", in.current)
 	}
 }
 
 func (in input) hold(reason Reason, format string, args ...any) verdict {
-	return in.recommend(in.current, reason, format, args...)
-}
-
-func (in input) recommend(size int32, reason Reason, format string, args ...any) verdict {
-	return verdict{size, reason, fmt.Sprintf(format, args...)}
+	return verdict{in.current, reason, fmt.Sprintf(format, args...)}
 }
 
 // explain returns the verdict's message followed by the figures that the decision used. The figures
@@ -287,6 +300,10 @@ func seconds(d time.Duration) string {
 	return fmt.Sprintf("%d s", int64(d.Round(time.Second)/time.Second))
 }
 
+// TimeOfDay formats the end of a wait. Messages never give the time left, because the status is not
+// written at every poll (I12), so a countdown would stand still.
+func TimeOfDay(t time.Time) string { return t.UTC().Format("15:04:05 MST") }
+
 // Suspend is the decision for a suspended fleet. No hold or limit applies.
 func Suspend() Decision {
 	return Decision{Reason: Suspended, Message: "spec.suspend is true: no relay runs and nothing is published"}
@@ -296,13 +313,13 @@ func Suspend() Decision {
 // policy's bounds do not apply, and the automatic decision is only a recommendation.
 func DecideManual(current int32, replicas *int32, auto Decision) Decision {
 	d := Decision{Desired: max(1, current), Recommended: auto.Recommended, Reason: Manual}
-	d.Message = fmt.Sprintf("scaling mode Manual without spec.replicas: the size stays %d", d.Desired)
+	d.Message = "scaling mode Manual: spec.replicas is not set"
 	if replicas != nil {
 		d.Desired = max(1, *replicas)
 		d.Message = fmt.Sprintf("scaling mode Manual: spec.replicas is %d", d.Desired)
 	}
-	if auto.Recommended != d.Desired {
-		d.Message += fmt.Sprintf("; mode Auto would choose %d (%s)", auto.Recommended, auto.Reason)
+	if auto.Desired != d.Desired {
+		d.Message += fmt.Sprintf("; mode Auto would choose %d (%s)", auto.Desired, auto.Reason)
 	}
 	return d
 }

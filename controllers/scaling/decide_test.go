@@ -88,7 +88,7 @@ func TestDecide(t *testing.T) {
 		},
 		"a fleet that falls behind grows before the age is over the target": {
 			func() fleet { f := overloaded; f.age, f.waiting = 20*time.Second, 2000; return f }(), nil,
-			Decision{5, 5, "", BacklogOverTarget, "scaling from 2 to 5 relays (backlog age 20 s, target 30 s; 12000 events/min arrive and 6000 are published; this load needs 5 relays)"},
+			Decision{5, 5, "", BacklogOverTarget, "scaling from 2 to 5 relays, because the backlog age will exceed the target (backlog age 20 s, target 30 s; 12000 events/min arrive and 6000 are published; this load needs 5 relays)"},
 		},
 		"a fleet that is too large loses a quarter": {
 			oversized, nil,
@@ -96,11 +96,11 @@ func TestDecide(t *testing.T) {
 		},
 		"the maximum limits": {
 			func() fleet { f := overloaded; f.relays, f.arrive, f.publish = 8, 900, 400; return f }(), nil,
-			Decision{10, 16, LimitMax, BacklogOverTarget, "scaling from 8 to 16 relays (backlog age 74 s, target 30 s; 54000 events/min arrive and 24000 are published; this load needs 23 relays); limited to the maximum of 10"},
+			Decision{10, 16, LimitMax, BacklogOverTarget, "scaling from 8 to 10 relays (backlog age 74 s, target 30 s; 54000 events/min arrive and 24000 are published; this load needs 23 relays); limited to the maximum of 10"},
 		},
 		"keys limit": {
 			overloaded, func(s *Sample, _ *History) { s.Backlog.ActiveKeys = new(int64(3)) },
-			Decision{3, 6, LimitKeys, BacklogOverTarget, "scaling from 2 to 6 relays (backlog age 74 s, target 30 s; 12000 events/min arrive and 6000 are published; this load needs 7 relays); limited to the 3 active keys"},
+			Decision{3, 6, LimitKeys, BacklogOverTarget, "scaling from 2 to 3 relays (backlog age 74 s, target 30 s; 12000 events/min arrive and 6000 are published; this load needs 7 relays); limited by the 3 active keys"},
 		},
 		"a size is not called enough if the load takes more": {
 			func() fleet { f := overloaded; f.age, f.arrive, f.waiting = 2*time.Second, 100, 200; return f }(), nil,
@@ -152,7 +152,7 @@ func TestHoldRules(t *testing.T) {
 		},
 		"a short history": {
 			func() fleet { f := oversized; f.watched = time.Minute; return f }(), nil,
-			HistoryIncomplete, "the size stays 8 until the backlog has been observed for another 240 s",
+			HistoryIncomplete, "the size stays 8 while the operator observes the backlog, until 12:04:00 UTC",
 		},
 		"a broker outage": {
 			overloaded, func(s *Sample, _ *History) { s.Broker = Unavailable },
@@ -188,11 +188,11 @@ func TestHoldRules(t *testing.T) {
 		},
 		"relays that did not help": {
 			overloaded, func(_ *Sample, h *History) { h.BlockedUntil = noon.Add(20 * time.Minute) },
-			ScaleUpIneffective, "the last scale-up was ineffective, so scale-ups are blocked for another 20 min: the size stays 2",
+			ScaleUpIneffective, "the last scale-up was ineffective, so scale-ups are blocked until 12:20:00 UTC: the size stays 2",
 		},
 		"as many keys as relays": {
 			overloaded, func(s *Sample, _ *History) { s.Backlog.ActiveKeys = new(int64(2)) },
-			KeyParallelism, "the size stays 2, because only one relay at a time publishes a key; limited to the 2 active keys",
+			KeyParallelism, "the size stays 2, because only one relay at a time publishes a key; limited by the 2 active keys",
 		},
 		"rows behind a FAILED one": {
 			func() fleet { f := oversized; f.relays = 1; return f }(), func(s *Sample, _ *History) { s.Backlog.Blocked = 70 },
@@ -204,7 +204,7 @@ func TestHoldRules(t *testing.T) {
 		},
 		"a recent change": {
 			overloaded, func(_ *Sample, h *History) { h.LastScale = noon.Add(-20 * time.Second) },
-			Cooldown, "the size stays 2 for another 40 s after the last change",
+			Cooldown, "the size stays 2 until the cooldown ends at 12:00:40 UTC",
 		},
 		"a sample from before the last change": {
 			oversized, func(_ *Sample, h *History) { h.LastScale = noon },
@@ -231,22 +231,22 @@ func TestHoldRules(t *testing.T) {
 					h.Points[i].Waiting = new(9000 + 40*noon.Sub(p.At).Seconds())
 				}
 			},
-			CatchingUp, "the backlog clears in 225 s, and the size stays 2",
+			CatchingUp, "the backlog clears at about 12:03:45 UTC, and the size stays 2",
 		},
 		"over the target for too short": {
 			func() fleet { f := overloaded; f.arrive, f.publish, f.watched = 100, 100, 15*time.Second; return f }(), nil,
-			Stabilizing, "the size stays 2 until the stabilization window ends (15 s of 30 s have passed)",
+			Stabilizing, "the size stays 2 for a stabilization window of 30 s, which ends at 12:00:15 UTC or later",
 		},
 		"low for too short": {
 			oversized, func(_ *Sample, h *History) { h.Points[len(h.Points)-5].Required = 8 },
-			Stabilizing, "the size stays 8 until the stabilization window ends (60 s of 300 s have passed)",
+			Stabilizing, "the size stays 8 for a stabilization window of 300 s, which ends at 12:04:00 UTC or later",
 		},
 		"a window that only a gap would fill": {
 			oversized, func(_ *Sample, h *History) {
 				n := len(h.Points)
 				h.Points = append(h.Points[n-21:n-9:n-9], h.Points[n-5:]...)
 			},
-			Stabilizing, "the size stays 8 until the stabilization window ends (255 s of 300 s have passed)",
+			Stabilizing, "the size stays 8 for a stabilization window of 300 s, which ends at 12:00:45 UTC or later",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -352,7 +352,7 @@ func TestGapRestartsTheScaleUpWindow(t *testing.T) {
 	_, h := f.atNoon(nil)
 	at := noon.Add(time.Minute)
 	s := f.sample(at)
-	require.Contains(t, Decide(at, p, s, Observe(at, p, s, h)).Message, "window ends (0 s of 30 s have passed)")
+	require.Contains(t, Decide(at, p, s, Observe(at, p, s, h)).Message, "window of 30 s, which ends at "+TimeOfDay(at.Add(30*time.Second)))
 }
 
 // Two more relays should gain 40 %, and noise can feign half of that.

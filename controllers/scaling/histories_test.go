@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -170,7 +171,7 @@ func (c *historyChecker) check(sim *simulator, d Decision) {
 	c.last.wasSeen = c.last.wasSeen || sim.ready == sim.desired && sim.sample().Backlog != nil
 	c.checkGrowth(sim, d)
 	c.checkCalm(sim, d)
-	if !agreesWithItsNumbers(d, sim.desired) {
+	if !agreesWithItsNumbers(d, sim.desired, noon.Add(time.Duration(sim.second)*time.Second)) {
 		c.fail(sim, "a message contradicts its numbers", d)
 	}
 	if to := int(d.Desired); to != sim.desired {
@@ -257,26 +258,25 @@ func numbersIn(message string) (numbers map[string]float64, has map[string]bool)
 			name = strings.TrimRight(rest[1], ",;)")
 		case name == "row":
 			name = "age"
-		case name == "in":
-			name = "clears"
 		}
 		numbers[name], has[name] = number, true
 	}
 	return numbers, has
 }
 
-func agreesWithItsNumbers(d Decision, current int) bool {
+func agreesWithItsNumbers(d Decision, current int, now time.Time) bool {
 	n, has := numbersIn(d.Message)
 	size, isContent := float64(d.Desired), d.Reason == WithinTarget || d.Reason == CatchingUp
 	switch {
-	case has["stays"] && n["stays"] != size, has["enough"] && n["enough"] != size, has["to"] && n["to"] != float64(d.Recommended):
+	case has["stays"] && n["stays"] != size, has["enough"] && n["enough"] != size, has["to"] && n["to"] != size:
 		return false
 	case (isContent || int(d.Desired) < current) && n["takes"] > size:
 		return false
 	case d.Reason == BacklogOverTarget:
 		return !has["takes"] || n["takes"] >= n["to"]
 	case d.Reason == CatchingUp:
-		return has["clears"] && n["clears"] <= policy.CatchUp.Seconds() && n["published"] > n["arrive"]
+		end := timeOfDay.FindString(d.Message)
+		return end >= TimeOfDay(now) && end <= TimeOfDay(now.Add(policy.CatchUp)) && n["published"] > n["arrive"]
 	default:
 		return d.Reason != WithinTarget || has["age"] && n["age"] <= simulatedTarget
 	}

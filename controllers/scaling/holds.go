@@ -2,7 +2,6 @@ package scaling
 
 import (
 	"fmt"
-	"math"
 	"time"
 )
 
@@ -39,9 +38,9 @@ func sampleUnavailable(in input) (verdict, bool) {
 // historyIncomplete holds a scale-down until the operator has observed a full scale-down window. A
 // revert is exempt, because it rests on its own measurement.
 func historyIncomplete(in input) (verdict, bool) {
-	left := in.history.CompleteAt(in.policy).Sub(in.now)
-	return in.hold(HistoryIncomplete, "the size stays %d until the backlog has been observed for another %s", in.current, seconds(left)),
-		in.shrinks() && !in.reverts() && left > 0
+	end := in.history.CompleteAt(in.policy)
+	return in.hold(HistoryIncomplete, "the size stays %d while the operator observes the backlog, until %s", in.current, TimeOfDay(end)),
+		in.shrinks() && !in.reverts() && in.now.Before(end)
 }
 
 func brokerUnavailable(in input) (verdict, bool) {
@@ -104,12 +103,12 @@ func databaseSaturated(in input) (verdict, bool) {
 }
 
 func scaleUpBlocked(in input) (verdict, bool) {
-	left := in.history.BlockedUntil.Sub(in.now)
+	end := in.history.BlockedUntil
 	blocksIneffectiveScaleUps := in.policy.Ineffective != Ignore
-	applies := in.grows() && left > 0 && blocksIneffectiveScaleUps
+	applies := in.grows() && in.now.Before(end) && blocksIneffectiveScaleUps
 	return in.hold(ScaleUpIneffective,
-		"the last scale-up was ineffective, so scale-ups are blocked for another %.0f min: the size stays %d",
-		math.Ceil(left.Minutes()), in.current), applies
+		"the last scale-up was ineffective, so scale-ups are blocked until %s: the size stays %d",
+		TimeOfDay(end), in.current), applies
 }
 
 // keyParallelism holds a scale-up if ordering limits the parallelism, and the fleet already has a
@@ -158,8 +157,8 @@ func cooldown(in input) (verdict, bool) {
 	if !in.sample.Backlog.At.After(in.history.LastScale) { // At most one change per sample.
 		return in.hold(Cooldown, "the size stays %d until the first backlog sample after the last change", in.current), true
 	}
-	left := in.policy.Cooldown - in.now.Sub(in.history.LastScale)
-	return in.hold(Cooldown, "the size stays %d for another %s after the last change", in.current, seconds(left)), left > 0
+	end := in.history.LastScale.Add(in.policy.Cooldown)
+	return in.hold(Cooldown, "the size stays %d until the cooldown ends at %s", in.current, TimeOfDay(end)), in.now.Before(end)
 }
 
 func stabilizing(in input) (verdict, bool) {
@@ -171,8 +170,8 @@ func stabilizing(in input) (verdict, bool) {
 		fewer := func(p Point) bool { return p.Required < in.current }
 		held, window = in.history.calmFor(in.now, in.policy, fewer), in.policy.ScaleDownWindow
 	}
-	return in.hold(Stabilizing, "the size stays %d until the stabilization window ends (%s of %s have passed)",
-		in.current, seconds(max(0, held)), seconds(window)), held < window
+	return in.hold(Stabilizing, "the size stays %d for a stabilization window of %s, which ends at %s or later",
+		in.current, seconds(window), TimeOfDay(in.now.Add(window-max(0, held)))), held < window
 }
 
 // effectUnknown delays a scale-up until the previous one has been evaluated, and until the current

@@ -33,26 +33,50 @@ func (p Policy) maxSize() int32 { return max(p.MinReplicas, min(p.MaxReplicas, p
 
 func (p Policy) clamp(n int32) int32 { return min(max(n, p.MinReplicas), p.maxSize()) }
 
-func (in input) limit(v verdict) Decision {
+// moveWithinBounds is the decision for a fleet that is new, or outside the policy's bounds.
+func (in input) moveWithinBounds(size int32) Decision {
 	p := in.policy
-	d := Decision{Desired: v.recommended, Recommended: v.recommended, Reason: v.reason, Message: in.explain(v)}
-	if keys, limited := in.keys(); limited {
-		d.lower(max(in.current, keys), LimitKeys, "limited to the %d active %ss", keys, p.serialUnit())
+	message := fmt.Sprintf("%s to stay between the minimum of %d and the maximum of %d",
+		DescribeStep(in.current, size), p.MinReplicas, p.maxSize())
+	if size < in.current && size < p.MaxReplicas {
+		message += p.connectionsNote()
 	}
-	d.lower(max(p.MinReplicas, p.byConnections()), LimitConnections, "limited by the maximum of %d database connections", p.MaxConnections)
-	d.lower(p.MaxReplicas, LimitMax, "limited to the maximum of %d", p.MaxReplicas)
-	if d.Desired < p.MinReplicas {
-		d.Desired, d.LimitedBy = p.MinReplicas, LimitMin
-		d.Message += fmt.Sprintf("; limited to the minimum of %d", p.MinReplicas)
-	}
-	return d
+	return Decision{Desired: size, Recommended: size, Reason: WithinBounds, Message: message}
 }
 
-func (d *Decision) lower(to int32, by Limit, format string, args ...any) {
-	if d.Desired > to {
-		d.Desired, d.LimitedBy = to, by
-		d.Message += "; " + fmt.Sprintf(format, args...)
+func (p Policy) connectionsNote() string {
+	return fmt.Sprintf("; limited by the maximum of %d database connections", p.MaxConnections)
+}
+
+func (in input) limit(v verdict) Decision {
+	a := in.allowed(v.recommended)
+	return Decision{Desired: a.size, Recommended: v.recommended, LimitedBy: a.limit, Reason: v.reason, Message: in.explain(v) + a.note}
+}
+
+// allowedSize is a size within all limits. If one of them has set it, note is the suffix that says
+// so in the message.
+type allowedSize struct {
+	size  int32
+	limit Limit
+	note  string
+}
+
+func (in input) allowed(recommended int32) allowedSize {
+	p, a := in.policy, allowedSize{size: recommended}
+	if keys, limited := in.keys(); limited && a.size > max(in.current, keys) {
+		unit := "active " + p.serialUnit()
+		a = allowedSize{max(in.current, keys), LimitKeys, "; limited by the " + quantity(int64(keys), unit, unit+"s")}
 	}
+	if most := max(p.MinReplicas, p.byConnections()); a.size > most {
+		a = allowedSize{most, LimitConnections, p.connectionsNote()}
+	}
+	if a.size > p.MaxReplicas {
+		a = allowedSize{p.MaxReplicas, LimitMax, fmt.Sprintf("; limited to the maximum of %d", p.MaxReplicas)}
+	}
+	if a.size < p.MinReplicas {
+		a = allowedSize{p.MinReplicas, LimitMin, fmt.Sprintf("; limited to the minimum of %d", p.MinReplicas)}
+	}
+	return a
 }
 
 // keys returns the parallelism that key ordering allows, or false if it is unknown or unlimited.

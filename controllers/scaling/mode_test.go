@@ -19,11 +19,11 @@ func TestManualDecision(t *testing.T) {
 			Message: "scaling mode Manual: spec.replicas is 50; mode Auto would choose 4 (BacklogOverTarget)",
 		}},
 		"unset replicas keeps the size": {4, nil, Decision{
-			Desired: 4, Recommended: 4, Reason: Manual, Message: "scaling mode Manual without spec.replicas: the size stays 4",
+			Desired: 4, Recommended: 4, Reason: Manual, Message: "scaling mode Manual: spec.replicas is not set",
 		}},
 		"a fleet that was suspended has one relay": {0, nil, Decision{
 			Desired: 1, Recommended: 4, Reason: Manual,
-			Message: "scaling mode Manual without spec.replicas: the size stays 1; mode Auto would choose 4 (BacklogOverTarget)",
+			Message: "scaling mode Manual: spec.replicas is not set; mode Auto would choose 4 (BacklogOverTarget)",
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

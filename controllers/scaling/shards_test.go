@@ -28,7 +28,7 @@ func TestDecideByShard(t *testing.T) {
 		text              string
 	}{
 		"all shards are behind":        {behind(2, 200), shards, 0, 5, BacklogOverTarget, "from 2 to 5"},
-		"three shards are behind":      {behind(2, 200), 3, 0, 3, BacklogOverTarget, "limited to the 3 active shards"},
+		"three shards are behind":      {behind(2, 200), 3, 0, 3, BacklogOverTarget, "limited by the 3 active shards"},
 		"one shard is behind":          {behind(2, 200), 1, 0, 2, KeyParallelism, "one relay at a time publishes a shard"},
 		"the database is overloaded":   {behind(2, 200), shards, 1, 2, DatabaseSaturated, "the database aborted"},
 		"two shards overload a relay":  {behind(16, 900), shards, 0, shards, BacklogOverTarget, "this load needs 32 relays"},

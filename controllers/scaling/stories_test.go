@@ -112,7 +112,7 @@ func TestBurstThatOneRelayDrainsAddsNoneAndSaysWhenItEnds(t *testing.T) {
 		for _, d := range s.decisions {
 			if d.age > simulatedTarget+1 {
 				assert.Equal(t, CatchingUp, d.Reason, d.Message)
-				assert.Regexp(t, `^the backlog clears in \d+ s`, d.Message)
+				assert.Regexp(t, `^the backlog clears at about [\d:]+ UTC`, d.Message)
 			}
 		}
 	})

@@ -131,7 +131,7 @@ func TestManualModeFollowsScaleSubresource(t *testing.T) {
 
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Replicas = nil })
 	got := f.waitForDecision(scaling.Manual, 9)
-	require.Contains(t, got.Status.Scaling.Message, "without spec.replicas: the size stays 9", "an unset size is kept")
+	require.Contains(t, got.Status.Scaling.Message, "spec.replicas is not set")
 }
 
 // clientWithRole returns a client for a user who has the role in the namespace.

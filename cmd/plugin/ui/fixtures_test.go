@@ -83,7 +83,7 @@ func setBusy(r *v1alpha1.OutboxRelay) {
 			{Time: minutesAgo(10), From: 3, To: 4, Reason: "BacklogOverTarget"}, {Time: minutesAgo(27), From: 2, To: 3, Reason: "BacklogOverTarget"},
 		},
 	}
-	plugintest.SetCondition(r, v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionFalse, "CatchingUp", "the backlog drains as planned, with about 5 min left")
+	plugintest.SetCondition(r, v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionFalse, "CatchingUp", "the backlog drains as planned, and clears at about 12:05:05 UTC")
 	r.Status.Backlog.EstimatedRows, r.Status.Version = new(int64(110_000)), "v0.0.0-dev"
 	setFailed(r, 17)
 	for i := range r.Status.Conditions {
