@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"slices"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/job"
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/schema"
@@ -39,7 +42,7 @@ The operator runs this command for you. To create a table or a topic yourself, u
 schema apply" or "relayfleet relay --create".`,
 		Example: `  relayfleet provision --config relay.yaml --create-table --create-topic`,
 		Args:    cobra.NoArgs,
-		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c.Context()) },
+		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.ErrOrStderr()) },
 	}
 	c.Flags().StringVar(&f.config, "config", "", "the relays' settings file (required)")
 	c.Flags().BoolVar(&f.createTable, "create-table", false, "run schema apply, with grants to the relays' role")
@@ -56,7 +59,7 @@ schema apply" or "relayfleet relay --create".`,
 	return c
 }
 
-func (f *provisionFlags) run(ctx context.Context) error {
+func (f *provisionFlags) run(ctx context.Context, stderr io.Writer) error {
 	s, err := settings.Load(f.config)
 	if err != nil {
 		return err
@@ -80,6 +83,9 @@ func (f *provisionFlags) run(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return errInterrupted
 		case !failure.IsOutage() || time.Now().After(deadline):
+			if failure.Code.IsMappingMismatch(failure.Details) {
+				f.writeSuggestion(ctx, s, stderr)
+			}
 			return errors.Join(failure, f.writeResult(failure.ProvisionFailure))
 		}
 		_ = job.Sleep(ctx, 2*time.Second) // The next try sees that ctx has ended.
@@ -103,6 +109,19 @@ func (f *provisionFlags) provision(ctx context.Context, s settings.Settings, log
 		log.Info("topic created", "topic", s.Topic, "partitions", f.created.Partitions, "replicas", f.created.Replicas)
 	}
 	return failure
+}
+
+// writeSuggestion prints what `schema suggest --spec` does, because there may be no relay to run it
+// in. It shares the log's stream, so that no line of the log can land inside the YAML.
+func (f *provisionFlags) writeSuggestion(ctx context.Context, s settings.Settings, stderr io.Writer) {
+	s.Database = relay.ProvisionConfig(s, f.ownerURIFile).Database
+	suggestion, output, err := suggestFor(ctx, s, outbox.Table(s.Table).SQL())
+	if err != nil {
+		fmt.Fprintln(stderr, "No mapping can be suggested: "+printable(err.Error()))
+		return
+	}
+	output.NeedsApply = output.NeedsApply && f.ownerURIFile == "" // Otherwise the spec has all that the advice asks for.
+	fmt.Fprintf(stderr, "---\n%s---\n", suggestion.Spec(s, output))
 }
 
 func (f *provisionFlags) writeResult(failure report.ProvisionFailure) error {

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema"
@@ -21,7 +23,7 @@ import (
 
 func newSchemaSuggest() *cobra.Command {
 	var source settingsFlags
-	var resource bool
+	var resource, spec bool
 	c := &cobra.Command{
 		Use:   "suggest --database-url URL --table NAME",
 		Short: "Reads an existing outbox table, and prints settings for it",
@@ -39,16 +41,15 @@ no mapping would let relays use the table.`,
 			if err != nil {
 				return err
 			}
-			table, err := readTable(c.Context(), s.Database, cmp.Or(source.table, outbox.Table(s.Table).SQL()))
+			suggestion, output, err := suggestFor(c.Context(), s, cmp.Or(source.table, outbox.Table(s.Table).SQL()))
 			if err != nil {
 				return err
 			}
-			suggestion, err := suggest.Guess(table, s.Topic)
-			if err != nil {
+			if spec { // Nothing goes to standard error, which kubectl exec would mix into the YAML.
+				_, err := io.WriteString(c.OutOrStdout(), suggestion.Spec(s, output))
 				return err
 			}
-			output := suggest.Output{Resource: resource, Brokers: s.Kafka.BootstrapServers}
-			output.Statements, output.Problems = previewApply(c.Context(), suggestion, s.Database)
+			output.Resource, output.Brokers = resource, s.Kafka.BootstrapServers
 			if _, err := io.WriteString(c.OutOrStdout(), suggestion.YAML(output)); err != nil {
 				return err
 			}
@@ -58,7 +59,22 @@ no mapping would let relays use the table.`,
 	}
 	source.add(c)
 	c.Flags().BoolVar(&resource, "resource", false, "print an OutboxRelay instead of a settings file")
+	c.Flags().BoolVar(&spec, "spec", false, "print only the fields to copy into an OutboxRelay that you already have")
+	c.MarkFlagsMutuallyExclusive("resource", "spec")
 	return c
+}
+
+// suggestFor guesses the settings for the named table, and previews what they need.
+func suggestFor(ctx context.Context, s settings.Settings, name string) (suggest.Suggestion, suggest.Output, error) {
+	table, err := readTable(ctx, s.Database, name)
+	if err != nil {
+		return suggest.Suggestion{}, suggest.Output{}, err
+	}
+	suggestion, err := suggest.Guess(table, s.Topic)
+	if err != nil {
+		return suggest.Suggestion{}, suggest.Output{}, err
+	}
+	return suggestion, previewApply(ctx, suggestion, s.Database), nil
 }
 
 func readTable(ctx context.Context, database settings.Database, name string) (suggest.Table, error) {
@@ -68,37 +84,51 @@ func readTable(ctx context.Context, database settings.Database, name string) (su
 		return suggest.Table{}, err
 	}
 	defer db.Close()
-	return suggest.Read(ctx, db, name)
+	table, err := suggest.Read(ctx, db, name)
+	if err == nil || postgres.Classify(err).Code != problem.PermissionDenied || table.Name == "" {
+		return table, err
+	}
+	login, loginErr := db.Identify(ctx)
+	if loginErr != nil {
+		return table, err
+	}
+	role := sqlstore.Quoted(login.Role)
+	return table, fmt.Errorf("%w; a suggestion needs SELECT, so run this as the table's owner and try again: "+
+		"GRANT USAGE ON SCHEMA %s TO %s; GRANT SELECT ON %s TO %s", err, sqlstore.Quoted(table.Schema), role, table.SQL(), role)
 }
 
 // previewApply returns the statements and warnings of a dry run of `schema apply`. A failed dry run
 // is only another warning, because the suggestion is still useful.
-func previewApply(ctx context.Context, suggestion suggest.Suggestion, database settings.Database) (statements, problems []string) {
+func previewApply(ctx context.Context, suggestion suggest.Suggestion, database settings.Database) (o suggest.Output) {
 	changes := schema.Changes{
 		DryRun: true,
-		Show:   func(statement string) { statements = append(statements, statement) },
-		Note:   func(sentence string) { problems = append(problems, sentence+".") },
+		Show:   func(statement string) { o.Statements = append(o.Statements, statement) },
+		Note:   func(sentence string) { o.Problems = append(o.Problems, sentence+".") },
 	}
 	checked, err := dryRun(ctx, suggestion.Assumed(), database, changes)
+	o.NeedsChoiceOfRows = suggestion.ByShard && suggestion.HasRows && checked.NeedsChoiceOfRows()
 	isAboutHistory := func(f schema.Finding) bool { return f.Code == problem.StatusUnmapped }
 	if i := slices.IndexFunc(checked.Findings, isAboutHistory); err == nil && i >= 0 {
-		problems = append(problems,
+		o.Problems = append(o.Problems,
 			"schema apply needs --existing-rows publish, which is assumed here, or skip: "+checked.Findings[i].Message)
+		o.NeedsChoiceOfRows = true
 		changes.ExistingRows, changes.Note = schema.PublishRows, nil
 		checked, err = dryRun(ctx, suggestion.Assumed(), database, changes)
 	}
 	switch refusal, _ := errors.AsType[*problem.Problem](checked.Refusal()); {
 	case err != nil:
-		problems = append(problems, "The preview of schema apply failed; run it with --dry-run: "+err.Error())
+		o.Problems = append(o.Problems, "The preview of schema apply failed; run it with --dry-run: "+err.Error())
 	case refusal == nil:
 	case refusal.Code == problem.PermissionDenied:
-		problems = append(problems, "To see what schema apply would run, connect as the table's owner.")
+		o.Problems = append(o.Problems, suggest.PreviewNeedsOwner)
 	case len(suggestion.Open()) > 0:
-		problems = append(problems, "What schema apply would run depends on the open points; its --dry-run shows it afterwards.")
+		o.Problems = append(o.Problems, suggest.PreviewNeedsAnswers)
 	default:
-		problems = append(problems, "schema apply would refuse the table, and schema check prints the fix: "+refusal.Error())
+		o.Problems = append(o.Problems, "schema apply would refuse the table, and schema check prints the fix: "+
+			strings.TrimSuffix(refusal.Error(), schema.SuggestAdvice))
 	}
-	return statements, problems
+	o.NeedsApply = err != nil || len(o.Statements) > 0 || schema.Blocks(checked.Findings) != nil
+	return o
 }
 
 func dryRun(ctx context.Context, file []byte, database settings.Database, changes schema.Changes) (schema.Report, error) {

@@ -1,18 +1,20 @@
 package cmd
 
 import (
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/schema/suggest"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/docs"
 )
 
-func TestExistingTablesGuideShowsTheSuggestedResource(t *testing.T) {
+func TestExistingTablesGuideEndsWithAValidFleet(t *testing.T) {
 	blocks, err := docs.NamedBlocks("..")
 	require.NoError(t, err)
 	example := []byte(blocks["existing-tables/resource"].Code)
@@ -30,13 +32,17 @@ func TestExistingTablesGuideShowsTheSuggestedResource(t *testing.T) {
 		},
 	}, "orders")
 	require.NoError(t, err)
-	var shown, want v1alpha1.OutboxRelay
-	require.NoError(t, yaml.UnmarshalStrict(example, &shown))
-	require.NoError(t, yaml.UnmarshalStrict([]byte(suggestion.YAML(suggest.Output{Resource: true})), &want))
 
-	// The guide tells the reader to set these fields.
-	want.Namespace = shown.Namespace
-	want.Spec.Provision, want.Spec.Scaling = shown.Spec.Provision, shown.Spec.Scaling
-	want.Spec.Database, want.Spec.Kafka = shown.Spec.Database, shown.Spec.Kafka
-	require.Equal(t, want, shown)
+	var fleet, suggested, provision map[string]any
+	require.NoError(t, yaml.UnmarshalStrict(example, &fleet))
+	require.NoError(t, yaml.UnmarshalStrict([]byte(suggestion.Spec(settings.Settings{Topic: "orders"}, suggest.Output{})), &suggested))
+	require.NoError(t, yaml.UnmarshalStrict([]byte(blocks["existing-tables/provision"].Code), &provision))
+	require.NotEmpty(t, provision)
+	fields := suggested["spec"].(map[string]any)
+	require.Equal(t, []string{"mapping", "retention"}, slices.Sorted(maps.Keys(fields)))
+	maps.Copy(fields, provision)
+	maps.Copy(fleet["spec"].(map[string]any), fields)
+	merged, err := yaml.Marshal(fleet)
+	require.NoError(t, err)
+	require.NoError(t, validate(t, merged))
 }

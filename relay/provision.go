@@ -85,15 +85,20 @@ func ProvisionTable(
 	}
 }
 
-func provisionFor(
-	ctx context.Context, relays postgres.Identity, s settings.Settings,
-	ownerURIFile string, changes schema.Changes, created *report.Created,
-) *ProvisionError {
+// ProvisionConfig returns the connection with which ProvisionTable changes the table.
+func ProvisionConfig(s settings.Settings, ownerURIFile string) postgres.Config {
 	config := schema.AdminConfig(databaseConfig(s, ""), ownerURIFile)
 	if ownerURIFile == "" {
 		config.Database = s.Database
 	}
-	db, err := postgres.Open(config) //nolint:contextcheck // Opening connects nowhere.
+	return config
+}
+
+func provisionFor(
+	ctx context.Context, relays postgres.Identity, s settings.Settings,
+	ownerURIFile string, changes schema.Changes, created *report.Created,
+) *ProvisionError {
+	db, err := postgres.Open(ProvisionConfig(s, ownerURIFile)) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return failedStep(report.StepOwner, pipeline.Database, err)
 	}

@@ -23,9 +23,9 @@ const (
 	maxMillis = 3_600_000
 )
 
-// detailName matches the details that a relay may attach to a problem, such as "password" or a
-// field of spec.mapping. Details are untrusted, and are copied into the status.
-var detailName = regexp.MustCompile(`^[a-z0-9][a-zA-Z0-9_]{0,62}$`)
+// detailName matches the details that a relay may attach to a problem, such as "password", a
+// preset or a field of spec.mapping. Details are untrusted, and are copied into the status.
+var detailName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_]{0,62}$`)
 
 // clamp restricts an untrusted report to known codes and bounded numbers.
 func clamp(r report.Report) report.Report {

@@ -43,6 +43,8 @@ type provisionFailure struct {
 	recovery        problem.Recovery
 	// since is when the first of the Jobs failed.
 	since time.Time
+	// generation is that of the spec which the message describes.
+	generation int64
 }
 
 // provision runs the Job that creates the table and the topic in spec.provision. Until the Job has
@@ -114,7 +116,7 @@ func (s *relayScope) recordProvisionFailure(reason, message string, recovery pro
 	if last := s.state.provisionFailure; last != nil && last.reason == reason {
 		since = last.since
 	}
-	s.state.provisionFailure = &provisionFailure{reason, message, recovery, since}
+	s.state.provisionFailure = &provisionFailure{reason, message, recovery, since, s.relay.Generation}
 }
 
 // unfinishedProvisioning returns the condition for a Job that has not succeeded yet. It names the
@@ -154,6 +156,9 @@ const (
 // runProvisionJob creates the Job, deletes an outdated one or reads its result, and sets
 // s.provisioning. isRepair means that a Job has already succeeded for the same inputs.
 func (r *reconciler) runProvisionJob(ctx context.Context, s *relayScope, inputs string, isRepair bool) error {
+	if valueOf(s.state.provisionFailure).generation != s.relay.Generation {
+		s.state.provisionFailure = nil
+	}
 	s.provisioning = s.unfinishedProvisioning()
 	wanted, err := r.wantedProvisionJob(s, isRepair)
 	if err != nil {
@@ -218,9 +223,15 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	failure.Refusal = backlog.ClampRefusal(failure.Refusal)
 	remedy := remedies.Provision(&s.relay.Spec, failure)
 	message := fmt.Sprintf("Job %q has failed and will be retried: %s", job.Name, remedy.Message)
+	shortestDelay := shortestProvisionDelay
+	if failure.Code.IsMappingMismatch(failure.Details) {
+		message += remedies.SuggestionNote("`kubectl logs -n " + job.Namespace + " job/" + job.Name + "`")
+		// A retry deletes the log that the user needs. A corrected spec still replaces the Job at once.
+		shortestDelay = longestProvisionDelay
+	}
 	s.recordProvisionFailure(remedy.Reason, message, remedy.Recovery)
 	s.provisioning = s.unfinishedProvisioning()
-	delay := min(max(s.now.Sub(s.state.provisionFailure.since)/4, shortestProvisionDelay), longestProvisionDelay)
+	delay := min(max(s.now.Sub(s.state.provisionFailure.since)/4, shortestDelay), longestProvisionDelay)
 	return r.repeatAfter(ctx, s, job, exit.FinishedAt.Add(delay))
 }
 

@@ -68,7 +68,11 @@ func schemaHealth(o backlog.Observation) fleetHealth {
 // repeats it as the next step.
 func (s *relayScope) schemaHealthWithAdvice() fleetHealth {
 	h := schemaHealth(s.observation)
-	if pod := s.observation.CurrentPod; pod != "" {
+	switch pod := s.observation.CurrentPod; {
+	case pod == "":
+	case h.code.IsMappingMismatch(h.details):
+		h.advice = remedies.SuggestionNote(resources.ExecCommand(s.relay.Namespace, pod, "schema suggest --spec"))
+	default:
 		h.advice = "; this prints the fix: " + resources.ExecCommand(s.relay.Namespace, pod, "schema check")
 	}
 	return h

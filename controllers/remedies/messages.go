@@ -5,6 +5,7 @@
 package remedies
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -44,7 +45,7 @@ func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) stri
 		case "{schema}":
 			return fmt.Sprintf("%q", spec.EffectiveTable().Schema)
 		case "{columns}":
-			return columnList(details)
+			return columnList(columnNames(spec, details))
 		case "{preset}":
 			return presetName(details)
 		case "{uri}":
@@ -94,6 +95,24 @@ func affectedTable(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	return TableName(spec)
 }
 
+// columnNames turns the roles that relays report, such as "key", into the columns that the spec
+// maps them to. A role such as "header" can have several, and the report does not say which it is.
+func columnNames(spec *v1alpha1.OutboxRelaySpec, roles []string) (names []string) {
+	mapped := resources.MappedColumns(spec)
+	for _, role := range roles {
+		var columns []string
+		for _, c := range mapped {
+			if c.Role == role {
+				columns = append(columns, c.Column)
+			}
+		}
+		if name := cmp.Or(strings.Join(columns, " or "), role); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // columnList joins column names for a message. The result starts with a space, unless it is empty.
 func columnList(details []string) string {
 	if len(details) == 0 {
@@ -106,7 +125,7 @@ func columnList(details []string) string {
 // unknown.
 func presetName(details []string) string {
 	if len(details) == 0 || !slices.Contains(settings.Presets(), details[0]) {
-		return "another preset, which relayfleet schema check names"
+		return "another preset"
 	}
 	return "preset " + details[0]
 }

@@ -58,7 +58,7 @@ func TestSchemaRemediesOfClaimsByShardNameTheObject(t *testing.T) {
 func TestPresetMismatchNamesOnlyAKnownPreset(t *testing.T) {
 	t.Parallel()
 	spec := &v1alpha1.OutboxRelaySpec{}
-	require.Contains(t, Message(problem.Schema.Row(problem.PresetMismatch), spec, []string{"Lab"}), "the columns of preset Lab,")
+	require.Contains(t, Message(problem.Schema.Row(problem.PresetMismatch), spec, backlog.ClampDetails([]string{"Lab"})), "the columns of preset Lab,")
 	require.NotContains(t, Message(problem.Schema.Row(problem.PresetMismatch), spec, []string{"Forged"}), "Forged")
 	remedy := Provision(spec, report.ProvisionFailure{Step: report.StepTable, Code: problem.PresetMismatch, Details: []string{"Token"}})
 	require.Equal(t, "PresetMismatch", remedy.Reason)
@@ -103,4 +103,11 @@ func TestJobThatRefusesToInventColumnsNamesTheCandidates(t *testing.T) {
 	remedy := Provision(&v1alpha1.OutboxRelaySpec{}, report.ProvisionFailure{Step: report.StepTable, Code: problem.ColumnsMissing, Details: details})
 	require.Equal(t, "ColumnsMissing", remedy.Reason)
 	require.Regexp(t, `its columns AggregateId, mime_type may hold .* set contentType, key to the right column, or to ""`, remedy.Message)
+}
+
+func TestMissingColumnsHaveTheirMappedNames(t *testing.T) {
+	t.Parallel()
+	spec := &v1alpha1.OutboxRelaySpec{}
+	spec.Mapping.Preset = v1alpha1.PresetLab
+	require.Contains(t, Message(problem.Schema.Row(problem.ColumnsMissing), spec, []string{"key"}), "lacks columns aggregate_key:")
 }

@@ -77,7 +77,7 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		},
 		"missing columns": {
 			schemaProblem(problem.ColumnsMissing, "lease_until", "generation"), v1alpha1.ConditionSchemaValid,
-			"ColumnsMissing", `table "public.outbox" lacks columns generation, lease_until: relayfleet schema check shows which ones to add, and which ones you can turn off in spec.mapping`,
+			"ColumnsMissing", `table "public.outbox" lacks columns generation, lease_until: correct spec.mapping, and once it fits, set spec.provision.table to add the columns that only relays use`,
 			"ColumnsMissing", status.InProgressStatus,
 		},
 		"missing grant": {

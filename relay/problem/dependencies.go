@@ -203,22 +203,22 @@ var (
 	})
 	PresetMismatch = define("PresetMismatch", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: NeedsUser,
-		Message: "table {table} has the columns of {preset}, so the relays do not use it: " +
-			"set spec.mapping.preset to that preset (the default is Queue in v1beta1 and Relayfleet in v1alpha1)",
+		Message: "table {table} has the columns of {preset}, so spec.mapping does not fit it, " +
+			"and changing only the preset may not be enough",
 		Meaning: "The table's columns belong to a different preset than the one in `mapping.preset`.",
-		Action:  "Set `mapping.preset` to the preset named in the message.",
+		Action:  "Use the [mapping](../guides/existing-tables.md) that `relayfleet schema suggest` prints.",
 		InRows: "The preset is Queue but the table has the claim columns of another preset, or the reverse. " +
-			"Set the preset that matches the table. " +
+			"Run `schema suggest`. " +
 			"Claiming such a table by shard has [further requirements](../reference/presets.md#tables-without-a-status-column).",
 	})
 	ColumnsMissing = define("ColumnsMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {table} lacks columns{columns}: " +
-			"relayfleet schema check shows which ones to add, and which ones you can turn off in spec.mapping",
+			"correct spec.mapping, and once it fits, set spec.provision.table to add the columns that only relays use",
 		Variants: []Variant{{DetailMarkLost, "table {table} has lost the column that marks its published rows, " +
 			"and adding it empty would publish them again: relayfleet schema check prints the SQL that restores it"}},
 		Meaning: "A mapped column does not exist. `schema check` shows which columns `schema apply` can add, and which are optional.",
-		Action:  "Run `relayfleet schema apply`, or correct `spec.mapping`. To do without an optional column, map it to `\"\"`.",
+		Action:  "Correct `spec.mapping`, where `\"\"` omits an optional column. `provision.table` or `schema apply` adds the relays' own.",
 	})
 	ColumnsMistyped = define("ColumnsMistyped", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
@@ -291,7 +291,7 @@ var (
 	StatusUnmapped = define("StatusUnmapped", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {table} has an unmapped column that seems to mark rows as published, and relays would publish those rows again: " +
-			"map the column that relayfleet schema check reports, or run relayfleet schema apply with --existing-rows publish or skip",
+			"map that column, or if it means something else, set spec.provision.table.existingRows",
 		Meaning: "An unmapped column [seems to mark](findings.md#columns-that-may-mark-rows) some rows as published. " +
 			"Relays ignore that column, so they would publish those rows again.",
 		Action: "Map the column, or [decide what to do with the existing rows](../guides/tables.md#existing-rows).",

@@ -181,6 +181,17 @@ func (c Code) MayEndByItself() bool {
 	return slices.ContainsFunc(table, func(r Row) bool { return r.Code == c && (r.Recovery == Outage || r.IsAwaited) })
 }
 
+// IsMappingMismatch reports whether the problem means that the mapping may not fit the outbox
+// table, so that `schema suggest` can help. A lost mark does not count, because a mapping with a
+// new one would publish the old rows again.
+func (c Code) IsMappingMismatch(details []string) bool {
+	mismatches := []Code{PresetMismatch, ColumnsMissing, ColumnsMistyped, ColumnsUnwritable, IDNotUnique, StatusNotAllowed, StatusUnmapped}
+	hasOtherFix := func(detail string) bool {
+		return detail == DetailMarkLost || detail == DetailCrashes || detail == DetailJournal
+	}
+	return slices.Contains(mismatches, c) && !slices.ContainsFunc(details, hasOtherFix)
+}
+
 // HealthCodes lists the codes that a report can give as the state of a dependency. Readers treat
 // any other code as Unchecked.
 func HealthCodes() []Code {

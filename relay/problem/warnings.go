@@ -134,7 +134,8 @@ var (
 	RowsWithoutLease = define("RowsWithoutLease", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "some claimed rows have no lease, so no relay picks them up",
-		InRows:  "Some claimed rows have no lease, so they are never claimed again. [Give them a lease](#from-your-own-poller).",
+		InRows: "Some claimed rows have no lease, so they are never claimed again. " +
+			"[Give them a lease](existing-tables.md#rows-that-the-old-publisher-had-claimed).",
 	})
 	RowsWithoutDueTime = define("RowsWithoutDueTime", Row{
 		Dependency: Schema, Severity: Warning,

@@ -348,12 +348,27 @@ func (c *Checker) run(ctx context.Context, caller facts.Caller, steps func(conte
 	if r.err != nil {
 		return Report{}, c.db.HandleError(r.err)
 	}
+	pointToSuggest(r.findings)
 	isAdopted := r.facts.IsServed() || r.facts.Adoption.IsChosen()
 	hasMark := r.facts.HasColumn(r.facts.Mapping.SentAt)
 	return Report{
 		Server: r.facts.Server, Findings: r.findings,
 		UnpublishedColumns: rules.UnpublishedColumns(r.facts), knowsPublishedRows: isAdopted && hasMark,
 	}, nil
+}
+
+// SuggestAdvice ends the advice of each finding that another mapping may fix.
+const SuggestAdvice = "; relayfleet schema suggest prints a mapping that fits the table"
+
+func pointToSuggest(findings []Finding) {
+	if slices.ContainsFunc(findings, func(f Finding) bool { return slices.Contains(f.Details, problem.DetailMarkLost) }) {
+		return // The mark must be restored first.
+	}
+	for i, f := range findings {
+		if f.Severity == Blocking && f.Code.IsMappingMismatch(f.Details) {
+			findings[i].Advice += SuggestAdvice
+		}
+	}
 }
 
 func (r *run) read(ctx context.Context, stage facts.Stage) {

@@ -69,6 +69,9 @@ func (p *problems) value(path string, value any, t reflect.Type) {
 		for i, item := range items {
 			p.value(fmt.Sprintf("%s[%d]", path, i), item, t.Elem())
 		}
+	case isList && t.Kind() == reflect.String:
+		p.check(false, path,
+			"must be %s, not a list: if schema suggest has left a choice here, write the one value that is right", describe(t))
 	default:
 		data, err := json.Marshal(value)
 		fits := err == nil && yaml.Unmarshal(data, reflect.New(t).Interface()) == nil

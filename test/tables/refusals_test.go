@@ -116,6 +116,7 @@ func testLostMarkIsRestoredByTheUser(u *user) {
 			for _, command := range append([]string{apply + skipRows, apply + publishRows, provision + publishRows, check}, waysToApply...) {
 				said := u.refused(command)
 				assert.Contains(t, said, "Too early a point only repeats events", command)
+				assert.NotContains(t, said, "schema suggest", command)
 				restore = regexp.MustCompile(`BEGIN; .* COMMIT;`).FindString(said)
 				require.NotEmpty(t, restore, command)
 			}

@@ -87,6 +87,7 @@ func TestExistingTables(t *testing.T) {
 		"wider filter": testWiderFilter, "table variable": testTableVariable, "wake-up trigger": testWakeTrigger,
 		"key is not invented": testKeyIsNotInvented, "other parts are not invented": testOtherPartsAreNotInvented,
 		"lost mark": testLostMarkIsRestoredByTheUser, "other repairs": testOtherRepairsStayAutomatic,
+		"fields for the spec": testFieldsForTheSpec, "state with data": testStateWithDataIsNotPrinted,
 	}
 	for _, s := range effort.EveryNth(8, shapes) {
 		tests[s.file] = s.test

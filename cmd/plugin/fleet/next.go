@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -74,14 +75,21 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 		c := meta.FindStatusCondition(relay.Status.Conditions, condition)
 		return c != nil && c.Reason == reason
 	}
+	offersSuggestion := func(condition string) bool {
+		return foundBy(condition) && remedies.OffersSuggestion(meta.FindStatusCondition(relay.Status.Conditions, condition).Message)
+	}
+	const printsFields = "This prints the fields for your manifest: "
 	in := " -n " + relay.Namespace
+	jobLog := "`kubectl logs" + in + " job/" + resources.ProvisionName(relay) + "`."
 	switch {
 	case reason == conditions.ReasonPodsRefused:
 		return ""
 	case reason == conditions.ReasonPodPending:
 		return "Use `kubectl describe pods" + in + " -l job-name=" + resources.ProvisionName(relay) + "`."
+	case offersSuggestion(v1alpha1.ConditionProvisioned):
+		return printsFields + jobLog
 	case foundBy(v1alpha1.ConditionProvisioned):
-		return "The log is in `kubectl logs" + in + " job/" + resources.ProvisionName(relay) + "`."
+		return "The log is in " + jobLog
 	case reason == string(problem.TopicMissing) && relay.Spec.EffectiveTopic() != "":
 		servers := strings.Join(relay.Spec.Kafka.BootstrapServers, ",")
 		args := []string{"--bootstrap-server", servers, "--create", "--topic", relay.Spec.EffectiveTopic()}
@@ -90,6 +98,8 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 		return "`kubectl describe secrets" + in + "` lists the Secrets and their keys."
 	case reason == conditions.ReasonRelaysNotReady, reason == conditions.ReasonRolloutStuck, reason == conditions.ReasonRolloutInProgress:
 		return "Use `kubectl describe pods" + in + " -l " + PodSelector(relay).String() + "`."
+	case offersSuggestion(v1alpha1.ConditionSchemaValid) && schemaCommand(relay) != "":
+		return printsFields + schemaCommand(relay) + "."
 	case foundBy(v1alpha1.ConditionSchemaValid) && schemaCommand(relay) != "":
 		return "This prints the fix: " + schemaCommand(relay) + "."
 	case foundBy(v1alpha1.ConditionSchemaValid), foundBy(v1alpha1.ConditionDatabaseReachable), foundBy(v1alpha1.ConditionBrokerReachable),

@@ -33,7 +33,7 @@ func presetMismatch(f facts.Facts, preset, trait, alternative string) []Finding 
 		Code: problem.PresetMismatch, Severity: Blocking, Details: []string{preset},
 		Message: fmt.Sprintf("the settings have preset %s, but table %s has the columns of preset %s, which %s",
 			f.Use.Preset, f.Table.SQL(), preset, trait),
-		Advice: "set mapping.preset to " + preset + alternative,
+		Advice: "set mapping.preset to " + preset + " only if the table was created from that preset" + alternative,
 	}}
 }
 

@@ -31,6 +31,7 @@ func Guess(t Table, topic string) (Suggestion, error) {
 	g.guessRetention(state)
 	g.askAboutAlternatives()
 	g.addNotes(state)
+	g.ByShard, g.HasRows = !state.inRows(), t.sampledRows() > 0
 	return g.Suggestion, nil
 }
 

@@ -19,7 +19,16 @@ type Output struct {
 	Brokers  []string
 	// Statements are what schema apply would run, and Problems what it would report.
 	Statements, Problems []string
+	// NeedsApply says that the table lacks something, even if Statements could not be planned.
+	// NeedsChoiceOfRows says that a provisioning Job would ask what to do with the existing rows.
+	NeedsApply, NeedsChoiceOfRows bool
 }
+
+// These problems only explain why an Output has no Statements.
+const (
+	PreviewNeedsOwner   = "To see what schema apply would run, connect as the table's owner."
+	PreviewNeedsAnswers = "What schema apply would run depends on the open points; its --dry-run shows it afterwards."
+)
 
 // keyOrder is the order of the keys in the YAML: first the parts of the record, then the columns
 // that relays write.
@@ -33,6 +42,10 @@ func position(e Entry) int {
 		return i
 	}
 	return slices.Index(keyOrder, e.Key[strings.LastIndex(e.Key, ".")+1:])
+}
+
+func (s Suggestion) sortedEntries() []Entry {
+	return slices.SortedStableFunc(slices.Values(s.Entries), func(a, b Entry) int { return cmp.Compare(position(a), position(b)) })
 }
 
 // YAML renders the suggestion with its comments. It holds no secret, and no sampled value but
@@ -55,8 +68,7 @@ func (s Suggestion) YAML(o Output) string {
 	for _, e := range head {
 		d.entry(e)
 	}
-	guesses := slices.SortedStableFunc(slices.Values(s.Entries), func(a, b Entry) int { return cmp.Compare(position(a), position(b)) })
-	for _, e := range append(guesses, s.connections(o)...) {
+	for _, e := range append(s.sortedEntries(), s.connections(o)...) {
 		e.Key = prefix + e.Key
 		d.entry(e)
 	}

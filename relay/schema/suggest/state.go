@@ -3,6 +3,7 @@ package suggest
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // state holds the columns in which the table records what became of a row. Each may be nil.
@@ -80,11 +81,18 @@ func (g *guesser) anyRow(test func(row int) bool) bool {
 	return false
 }
 
+// maxStatusLength is the longest status that a mapping accepts.
+const maxStatusLength = 63
+
 func (g *guesser) findStatus(mark *Column) *Column {
 	if c := g.own("status"); c != nil {
 		return c
 	}
-	isCode := func(c *Column) bool { return c.isText() || c.isInteger() || c.Type == "enum" }
+	// A column called "state" may hold an aggregate's data, which must not be printed as statuses.
+	isShortWord := func(v string) bool { return len(v) <= maxStatusLength && !strings.ContainsAny(v, `{["<`) }
+	isCode := func(c *Column) bool {
+		return (c.isText() && all(c.values(), isShortWord)) || c.isInteger() || c.Type == "enum"
+	}
 	// Reject a status column that is NULL in unpublished rows, because relays would never claim
 	// those.
 	isFilled := func(c *Column) bool {
@@ -93,7 +101,7 @@ func (g *guesser) findStatus(mark *Column) *Column {
 		}
 		return !g.anyRow(func(row int) bool { return c.Sample[row] == nil && !mark.isSet(row) })
 	}
-	looksLikeStatus := func(c *Column) bool { return !g.isNamed(typeNames)(c) && hasStatusWords(c) }
+	looksLikeStatus := func(c *Column) bool { return !g.isNamed(typeNames)(c) && !g.isNamed(keyNames)(c) && hasStatusWords(c) }
 	found := slices.Concat(
 		g.candidates(statusNames, isCode, isFilled),
 		g.free(func(c *Column) bool { return isCode(c) && isFilled(c) && looksLikeStatus(c) }),

@@ -13,6 +13,8 @@ type Suggestion struct {
 	Entries []Entry
 	// Notes concern the table as a whole.
 	Notes []string
+	// ByShard says that the mapping has no status, and HasRows that the sample was not empty.
+	ByShard, HasRows bool
 }
 
 // Entry is one line of the settings, with its comment.

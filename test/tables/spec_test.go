@@ -1,0 +1,48 @@
+package tables
+
+import (
+	"strings"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const suggestSpec = `relayfleet schema suggest --spec --config relay.yaml`
+
+func testFieldsForTheSpec(u *user) {
+	t := u.t
+	// The keys sound like statuses, but relays must never write to that column.
+	u.sql("CREATE TABLE outbox (" + eventColumns + `, aggregate_id text, published_at timestamptz);
+		INSERT INTO outbox (aggregate_id, payload, published_at) VALUES ('published', 'private', now()), ('waiting', 'private', NULL)`)
+	u.configure("delivery: ExactlyOnce")
+	assert.Contains(t, u.refused(check), "relayfleet schema suggest")
+	fields, said := u.run(suggestSpec)
+	assert.Empty(t, said)
+	assert.Regexp(t, `(?s)key: aggregate_id.*policy: Keep.*ownerURIFrom.*existingRows`, fields)
+	assert.NotRegexp(t, `(?m)^  (table|tableRef|topic|database|kafka|delivery):`, fields)
+	log := u.refused(provision)
+	assert.Contains(t, log, "---\n"+fields+"---\n")
+	assert.NotContains(t, log, "private")
+
+	u.sql(`ALTER TABLE outbox ADD status text NOT NULL DEFAULT 'NEW'; UPDATE outbox SET status = 'SENT' WHERE published_at IS NOT NULL`)
+	fields, _ = u.run(suggestSpec)
+	assert.Contains(t, fields, "\n  delivery: AtLeastOnce")
+	assert.NotContains(t, fields, "existingRows")
+
+	u.sql("REVOKE SELECT ON outbox FROM CURRENT_USER")
+	_, grants, isNamed := strings.Cut(u.refused(suggestSpec), "try again: ")
+	require.True(t, isNamed)
+	u.sql(grants)
+	u.run(suggestSpec)
+
+	u.configure("mapping: {columns: {key: [a, b]}}")
+	assert.Regexp(t, `mapping.columns.key.*not a list.*write the one value`, u.refused(check))
+}
+
+func testStateWithDataIsNotPrinted(u *user) {
+	u.sql("CREATE TABLE outbox (" + eventColumns + `, state text NOT NULL);
+		INSERT INTO outbox (payload, state) VALUES ('{}', '{"card": "private"}')`)
+	u.configure("")
+	fields, _ := u.run(suggestSpec)
+	assert.NotContains(u.t, fields, "private")
+}
