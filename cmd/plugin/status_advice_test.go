@@ -33,7 +33,7 @@ func TestHeadlineNamesTheCause(t *testing.T) {
 		return relay
 	}
 	starting := fleetWith()
-	starting.Status.Conditions = []metav1.Condition{ // In the operator's order.
+	starting.Status.Conditions = []metav1.Condition{
 		{Type: "DatabaseReachable", Status: "False", Reason: "CredentialsMissing"},
 		{Type: "Available", Status: "False", Reason: "RelaysNotReady"},
 		{Type: "Ready", Status: "False", Reason: "CredentialsMissing"},

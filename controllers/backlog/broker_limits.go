@@ -29,7 +29,7 @@ func (o Observation) UnavailableTopics(fleetTopic string) []report.RefusingTopic
 }
 
 func (o Observation) refusingTopics(include func(report.RefusingTopic) bool) (topics []report.RefusingTopic) {
-	for _, a := range o.Responses {
+	for _, a := range o.CurrentOrPublishing().Responses {
 		for _, topic := range a.Report.RefusingTopics {
 			if include(topic) {
 				topics = append(topics, topic)

@@ -120,8 +120,12 @@ func (o Observation) Limits() []string {
 	return slices.Compact(limits)
 }
 
-// Findings returns the schema check findings of all relays, most severe first.
+// Findings returns the schema check findings of all relays, most severe first. Previous relays
+// count only until a current one has accepted its table, which may be another.
 func (o Observation) Findings() []problem.Code {
+	if slices.ContainsFunc(o.Responses, func(a Response) bool { return !a.IsOutdated && a.Report.Schema.Code == problem.OK }) {
+		o = o.Current()
+	}
 	var found []problem.Code
 	for _, code := range problem.WarningCodes() {
 		if slices.ContainsFunc(o.Responses, func(a Response) bool { return slices.Contains(a.Report.Findings, code) }) {

@@ -39,8 +39,8 @@ func (r *reconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1a
 	}
 	// The loop above may have recorded the same reason.
 	stalled := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionStalled)
-	wasStalled := meta.IsStatusConditionTrue(before.Conditions, v1alpha1.ConditionStalled)
-	if stalled != nil && !recorded[stalled.Reason] && !wasStalled {
+	previous := valueOf(meta.FindStatusCondition(before.Conditions, v1alpha1.ConditionStalled))
+	if stalled != nil && !recorded[stalled.Reason] && stalled.Reason != previous.Reason {
 		r.events.Eventf(relay, nil, corev1.EventTypeWarning, stalled.Reason, "Reconcile", "%s", stalled.Message)
 	}
 	r.recordScaleEvent(relay, before, after)

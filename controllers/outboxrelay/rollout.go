@@ -34,11 +34,12 @@ func (r *reconciler) selectReports(_ context.Context, s *relayScope) error {
 	return nil
 }
 
-// These messages stand in for those that take names from the spec, which would be false if only
+// These texts stand in for those that take names from the spec, which would be false if only
 // relays with a previous configuration have reported.
 const (
 	outdatedProblemMessage = "relays with the previous configuration report this problem, and their log has the details"
 	outdatedSuccessMessage = "relays with the previous configuration find no problem, and no new relay has checked this yet"
+	outdatedTable          = "the previous relays' table"
 )
 
 // isRolledOut reports whether all pods have the current template. It ignores the size, because

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -56,6 +57,7 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 	s.setLease(&status)
 	for _, set := range []func(*v1alpha1.OutboxRelayStatus){
 		s.setProvisioned,
+		s.forgetOutdatedJobFailure,
 		s.setDatabaseReachable,
 		s.setSchemaValid,
 		s.setTableOwned,
@@ -77,11 +79,29 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 		s.setStalled,
 		s.setReconciling,
 		s.setReady,
+		putReadyFirst,
 		s.setSummary,
 	} {
 		set(&status)
 	}
 	return status
+}
+
+// forgetOutdatedJobFailure replaces the failure of a Job for an earlier spec. It would otherwise
+// stay for as long as a new mistake keeps the provision step from running.
+func (s *relayScope) forgetOutdatedJobFailure(status *v1alpha1.OutboxRelayStatus) {
+	c := valueOf(meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionProvisioned))
+	if c.Status == metav1.ConditionFalse && c.ObservedGeneration != s.relay.Generation {
+		s.set(status, c.Type, c.Status, conditions.ReasonProvisioning, "no Job has run for the current spec yet")
+	}
+}
+
+// putReadyFirst moves Ready to where a reader of kubectl describe looks first.
+func putReadyFirst(status *v1alpha1.OutboxRelayStatus) {
+	all := status.Conditions
+	if i := slices.IndexFunc(all, func(c metav1.Condition) bool { return c.Type == v1alpha1.ConditionReady }); i > 0 {
+		status.Conditions = slices.Concat(all[i:i+1], all[:i], all[i+1:])
+	}
 }
 
 // spares returns the number of relays without shards. At least one ready relay counts as working,

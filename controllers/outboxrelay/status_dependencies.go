@@ -277,26 +277,17 @@ func (s *relayScope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionNotificationsHeard)
 		return
 	}
-	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionNotificationsHeard, value, reason, message)
-	}
-	answers := map[problem.Code]int{}
-	for _, a := range s.observation.Responses {
-		answers[a.Report.Notifications]++
-	}
-	for _, row := range problem.Notifications.Rows() {
-		if answers[row.Code] > 0 {
-			set(metav1.ConditionFalse, row.Reason, remedies.Message(row, &s.relay.Spec, nil))
-			return
-		}
-	}
+	h := firstProblem(s.observation, problem.Notifications, func(r report.Report) report.Health {
+		return report.Health{Code: r.Notifications}
+	})
 	channel := remedies.ChannelName(&s.relay.Spec)
-	if answers[problem.OK] > 0 {
-		set(metav1.ConditionTrue, conditions.ReasonHeard, "relays receive notifications on "+channel)
-	} else {
-		set(metav1.ConditionUnknown, conditions.ReasonNotReported,
+	if h.code == problem.Unchecked {
+		s.set(status, v1alpha1.ConditionNotificationsHeard, metav1.ConditionUnknown, conditions.ReasonNotReported,
 			"no relay has reported yet whether it receives notifications on "+channel)
+		return
 	}
+	s.setHealth(status, v1alpha1.ConditionNotificationsHeard, h, problem.Notifications,
+		conditions.ReasonHeard, "relays receive notifications on "+channel)
 }
 
 // setSpansExported reports whether the collector accepts spans. A failure affects only traces, and
@@ -306,20 +297,28 @@ func (s *relayScope) setSpansExported(status *v1alpha1.OutboxRelayStatus) {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionSpansExported)
 		return
 	}
-	firstWith := func(code problem.Code) int {
-		return slices.IndexFunc(s.observation.Responses, func(a backlog.Response) bool { return a.Report.Collector == code })
-	}
-	for _, row := range problem.Collector.Rows() {
-		if i := firstWith(row.Code); i >= 0 {
-			message := remedies.Message(row, &s.relay.Spec, s.observation.Responses[i].Report.CollectorDetails)
-			s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionFalse, row.Reason, message)
-			return
-		}
-	}
-	if firstWith(problem.OK) >= 0 {
-		s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionTrue, conditions.ReasonExported, "the collector accepts spans")
-	} else {
+	h := firstProblem(s.observation, problem.Collector, func(r report.Report) report.Health {
+		return report.Health{Code: r.Collector, Details: r.CollectorDetails}
+	})
+	if h.code == problem.Unchecked {
 		s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionUnknown, conditions.ReasonNotReported,
 			"no relay has exported a span yet")
+		return
 	}
+	s.setHealth(status, v1alpha1.ConditionSpansExported, h, problem.Collector, conditions.ReasonExported, "the collector accepts spans")
+}
+
+// firstProblem returns the first of a dependency's problems that a relay reports, or else OK or
+// Unchecked. At each of these steps, a current relay comes before a previous one.
+func firstProblem(o backlog.Observation, d problem.Dependency, pick func(report.Report) report.Health) fleetHealth {
+	for _, rows := range [][]problem.Row{d.Rows(), {{Code: problem.OK}}} {
+		for _, responses := range [][]backlog.Response{o.Current().Responses, o.CurrentOrPublishing().Responses} {
+			for _, row := range rows {
+				if i := slices.IndexFunc(responses, func(a backlog.Response) bool { return pick(a.Report).Code == row.Code }); i >= 0 {
+					return fleetHealth{code: row.Code, details: pick(responses[i].Report).Details, isOutdated: responses[i].IsOutdated}
+				}
+			}
+		}
+	}
+	return fleetHealth{code: problem.Unchecked}
 }

@@ -53,9 +53,13 @@ func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 	}
 	t, schema := status.Topic, schemaHealth(s.observation)
 	isSequenceMistyped := schema.code == problem.ColumnsMistyped && remedies.IsAboutSequence(&s.relay.Spec, schema.details)
+	table := "table " + remedies.TableName(&s.relay.Spec)
+	if schema.isOutdated {
+		table = outdatedTable
+	}
 	switch {
 	case schema.code == problem.SequenceBehind || isSequenceMistyped:
-		set(metav1.ConditionFalse, conditions.ReasonSequenceNotRising, "the ordering column of table "+remedies.TableName(&s.relay.Spec)+
+		set(metav1.ConditionFalse, conditions.ReasonSequenceNotRising, "the ordering column of "+table+
 			" is not guaranteed to increase, so the relays do not publish: see the condition SchemaValid")
 	case s.relay.Spec.EffectiveTopic() == "":
 		set(metav1.ConditionUnknown, conditions.ReasonTopicsOfRows, "each row chooses its own topic, "+
@@ -71,7 +75,7 @@ func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 			remedies.TopicName(&s.relay.Spec), valueOf(t.PartitionsBefore), valueOf(t.Partitions)))
 	case slices.Contains(s.observation.Findings(), problem.SequenceUnverified):
 		set(metav1.ConditionUnknown, string(problem.SequenceUnverified),
-			"relays cannot verify that the ordering column of table "+remedies.TableName(&s.relay.Spec)+
+			"relays cannot verify that the ordering column of "+table+
 				" increases with every insert: grant SELECT on its sequence, or run relayfleet schema check for other causes")
 	default:
 		noun := "partitions"

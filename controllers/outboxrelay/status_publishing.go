@@ -19,14 +19,17 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionPublishing, value, reason, message)
 	}
 	unavailable := s.observation.UnavailableTopics(s.relay.Spec.EffectiveTopic())
-	switch verdict := fleetVerdict(s.observation); {
+	verdict, isOutdated := s.publishingVerdict()
+	switch {
 	case s.relay.Spec.Suspend:
 		set(metav1.ConditionUnknown, conditions.ReasonSuspended, "the fleet is suspended")
 	case waitsForTopics(verdict, unavailable):
 		set(metav1.ConditionFalse, conditions.ReasonTopicUnavailable, remedies.HeldBackByTopics(&s.relay.Spec, unavailable))
 	case verdict.IsNotPublishing():
 		reason, message := remedies.NotPublishing(&s.relay.Spec, verdict)
-		if verdict.Cause == problem.DestinationProtected {
+		if isOutdated {
+			message = problem.Publishing.Row(verdict.Code).Message + ": " + outdatedProblemMessage
+		} else if verdict.Cause == problem.DestinationProtected {
 			message = problem.Publishing.Row(verdict.Code).Message + ": " + s.refusalMessage()
 		}
 		set(metav1.ConditionFalse, reason, message)
@@ -35,6 +38,20 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 	default:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported yet whether events are being published")
 	}
+}
+
+// publishingVerdict returns the fleet's verdict, and whether only previous relays give it. They
+// count as in combineHealth.
+func (s *relayScope) publishingVerdict() (verdict report.Publishing, isOutdated bool) {
+	current := fleetVerdict(s.observation.Current())
+	if current.Code == problem.Unchecked {
+		return fleetVerdict(s.observation), true
+	}
+	verdict = fleetVerdict(s.observation.CurrentOrPublishing())
+	if verdict.Code == current.Code && vagueness(verdict) == vagueness(current) {
+		return current, false
+	}
+	return verdict, true
 }
 
 // waitsForTopics reports whether publishing has stopped because of unavailable topics or

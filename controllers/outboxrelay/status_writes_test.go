@@ -150,7 +150,7 @@ func TestNumberOfReportsCausesNoStatusWrite(t *testing.T) {
 	o := outbox()
 	before := scopeWith(o, failing, healthy(), healthy()).status(o.Status)
 	after := scopeWith(o, healthy(), failing, failing, healthy(), healthy()).status(before)
-	require.Contains(t, after.Conditions[3].Message, "some of the relays: no connection to kafka:9092")
+	require.Contains(t, after.Conditions[4].Message, "some of the relays: no connection to kafka:9092")
 	require.False(t, shouldWriteStatus(before, after, time.Second))
 }
 

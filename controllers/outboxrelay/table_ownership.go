@@ -107,7 +107,7 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	table, isUnprotected := "table "+remedies.TableName(spec), spec.Destination.IsProtected() && !s.isProtectionInEffect()
 	h := s.ownershipHealth()
 	if h.isOutdated {
-		table = "the previous relays' table"
+		table = outdatedTable
 	}
 	switch {
 	case h.code == problem.TableOwnedBy || h.code == problem.DestinationProtected:

@@ -3,6 +3,7 @@ package suite
 import (
 	"context"
 	"fmt"
+	"maps"
 	"sync"
 	"sync/atomic"
 
@@ -50,10 +51,17 @@ var addresses atomic.Uint32
 // pod creates a running relay pod. change edits its otherwise healthy report.
 func (f *fixture) pod(o *v1alpha1.OutboxRelay, change func(*report.Report)) *corev1.Pod {
 	f.Helper()
+	return f.podFrom(o, corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "relay", Image: "relayfleet:test"}}}}, change)
+}
+
+// podFrom is pod with a template. A pod made from the Deployment's is outdated once that changes.
+func (f *fixture) podFrom(o *v1alpha1.OutboxRelay, template corev1.PodTemplateSpec, change func(*report.Report)) *corev1.Pod {
+	f.Helper()
 	n := addresses.Add(1)
 	labels := map[string]string{
 		resources.LabelManagedBy: resources.FieldOwner, resources.LabelResource: string(o.UID), "pod-template-hash": "abc",
 	}
+	maps.Copy(labels, template.Labels)
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: f.namespace, Name: fmt.Sprintf("%s-abc-%d", resources.Name(o), n), Labels: labels,
@@ -61,7 +69,7 @@ func (f *fixture) pod(o *v1alpha1.OutboxRelay, change func(*report.Report)) *cor
 				APIVersion: "apps/v1", Kind: "ReplicaSet", Name: resources.Name(o) + "-abc", UID: "rs", Controller: new(true),
 			}},
 		},
-		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "relay", Image: "relayfleet:test"}}},
+		Spec: template.Spec,
 	}
 	f.create(pod)
 	pod.Status.Phase, pod.Status.PodIP = corev1.PodRunning, fmt.Sprintf("10.0.%d.%d", n/250, n%250+1)
