@@ -43,8 +43,6 @@ type provisionFailure struct {
 	recovery        problem.Recovery
 	// since is when the first of the Jobs failed.
 	since time.Time
-	// generation is that of the spec which the message describes.
-	generation int64
 }
 
 // provision runs the Job that creates the table and the topic in spec.provision. Until the Job has
@@ -116,7 +114,7 @@ func (s *relayScope) recordProvisionFailure(reason, message string, recovery pro
 	if last := s.state.provisionFailure; last != nil && last.reason == reason {
 		since = last.since
 	}
-	s.state.provisionFailure = &provisionFailure{reason, message, recovery, since, s.relay.Generation}
+	s.state.provisionFailure = &provisionFailure{reason, message, recovery, since}
 }
 
 // unfinishedProvisioning returns the condition for a Job that has not succeeded yet. It names the
@@ -156,9 +154,6 @@ const (
 // runProvisionJob creates the Job, deletes an outdated one or reads its result, and sets
 // s.provisioning. isRepair means that a Job has already succeeded for the same inputs.
 func (r *reconciler) runProvisionJob(ctx context.Context, s *relayScope, inputs string, isRepair bool) error {
-	if valueOf(s.state.provisionFailure).generation != s.relay.Generation {
-		s.state.provisionFailure = nil
-	}
 	s.provisioning = s.unfinishedProvisioning()
 	wanted, err := r.wantedProvisionJob(s, isRepair)
 	if err != nil {
