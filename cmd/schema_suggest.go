@@ -93,7 +93,7 @@ func readTable(ctx context.Context, database settings.Database, name string) (su
 		return table, err
 	}
 	role := sqlstore.Quoted(login.Role)
-	return table, fmt.Errorf("%w; a suggestion needs SELECT, so run this as the table's owner and try again: "+
+	return table, fmt.Errorf("%w; a suggestion needs SELECT, so have the table's owner run this SQL, and try again: "+
 		"GRANT USAGE ON SCHEMA %s TO %s; GRANT SELECT ON %s TO %s", err, sqlstore.Quoted(table.Schema), role, table.SQL(), role)
 }
 

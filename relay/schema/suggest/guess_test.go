@@ -241,6 +241,8 @@ func TestDoubtsInTheSample(t *testing.T) {
 		table    Table
 	}{
 		"two keys":            {column + "key", table(base+"sent bool!, partition_key text, key text", "1|x|true|a|b")},
+		"an entity's id":      {column + "key", table(base+"sent bool!, parcel_id text", "1|x|true|a")},
+		"a correlation id":    {"", table(base+"sent bool!, correlation_id text", "1|x|true|a")},
 		"an empty best key":   {column + "key", table(base+"sent bool!, key text, aggregate_id text", "1|x|true|-|b")},
 		"two payloads":        {column + "payload", table("id int!, body text, data text")},
 		"two event ids":       {column + "eventID", table(base + "event_id uuid!, message_id uuid!")},

@@ -70,6 +70,8 @@ var (
 	headerNames = nouns(`headers?`+encoded, `meta(?:data)?`+encoded,
 		`(?:trace|tracing)?context`+encoded+`|(?:properties|attributes)`+encoded)
 	topicNames = nouns(`(?:destination|target)?topic(?:name)?`, `destination(?:name|address)?`)
+	// referenceNames match the ids of an application's own entities, such as parcel_id.
+	referenceNames = words(`\w{3,}(?:id|key|number|ref|reference)`)
 	// routeNames match columns such as "channel", which hold the topic only in some tables.
 	routeNames = nouns(`(?:channel|stream|exchange)(?:name)?|routingkey|subject`)
 	bareName   = words(`name`)

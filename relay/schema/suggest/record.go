@@ -19,12 +19,20 @@ func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) 
 	}
 	// A payload that was only unquoted is no sign of an envelope, and its source needs no other role.
 	hasEnvelope := g.own("payload") != nil && g.take(g.free((*Column).isSerializedTwice)) == nil
-	switch {
+	keyed = key != nil
+	switch references := g.free(g.refersToEntity); {
 	case key != nil:
 		g.mapColumn("key", key, "Named like a key or an aggregate's id. It chooses the partition.")
 	case hasEnvelope && !id.Rising:
 		g.mapColumn("key", id,
 			`No column looks like a key. Libraries that store envelopes commonly send the id that they drew; "" sends none.`)
+	case len(references) > 0:
+		keyed = true
+		g.add(Entry{
+			Key: "mapping.columns.key", Value: "[" + columnList(references) + `, ""]`, Kind: Question, assumed: scalar(references[0].Name),
+			Why: "Which column is the record's key, which chooses the partition? Replace the list by one of its items. " +
+				`With "", records have no key, so also remove any ordering.mode.`,
+		})
 	default:
 		g.add(columnEntry("key", "", "No column looks like a key, so records have none and are not ordered."))
 	}
@@ -38,7 +46,13 @@ func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) 
 	}
 	g.guessTopic(topic)
 	g.guessHeaderColumns()
-	return key != nil, nil
+	return keyed, nil
+}
+
+// refersToEntity reports whether a column such as parcel_id may name what an event is about.
+func (g *guesser) refersToEntity(c *Column) bool {
+	hasOtherRole := g.isNamed(slices.Concat(idNames, eventIDNames, contextNames, recipientNames, housekeepingNames))(c)
+	return g.isNamed(referenceNames)(c) && serves("key")(c) && !c.isEmpty() && !c.Rising && !hasOtherRole
 }
 
 func holdsHeaders(c *Column) bool {

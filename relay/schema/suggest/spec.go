@@ -48,7 +48,7 @@ func (s Suggestion) Spec(present settings.Settings, o Output) string {
 func writeNextSteps(d *document, o Output) {
 	d.line("")
 	if o.NeedsApply {
-		d.comment("The table lacks columns, indexes or grants. To have a Job add them with schema apply, the spec also needs:")
+		d.comment("The table lacks columns, indexes, grants or the wake-up trigger. To have a Job add them, the spec also needs:")
 		d.code("provision: {table: {ownerURIFrom: {secretKeyRef: {name: SECRET, key: uri}}}}")
 		d.comment("SECRET holds the connection URI of the table's owner. If the relays' login is the owner, table: {} is enough.")
 	}
