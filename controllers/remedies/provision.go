@@ -90,7 +90,8 @@ func unconfirmedReplacement(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFa
 }
 
 func existingRows(spec *v1alpha1.OutboxRelaySpec) string {
-	choice := "set spec.provision.table.existingRows to Publish or Skip, or map the column that marks them"
+	choice := "map any column that marks them, check that spec.retention keeps what you need, " +
+		"and set spec.provision.table.existingRows to Publish or Skip"
 	if table := spec.Provision.Table; table != nil && table.ExistingRows == "Skip" {
 		choice = "Skip is not applied a second time, so set spec.provision.table.existingRows to Publish, " +
 			"or run relayfleet schema apply --existing-rows skip"

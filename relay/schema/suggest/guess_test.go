@@ -279,3 +279,15 @@ func TestDoubtsInTheSample(t *testing.T) {
 		})
 	}
 }
+
+func TestSpecKeepsRowsThatTheUserKeepsAndHintsAtRouting(t *testing.T) {
+	s, err := Guess(table("id int!, payload text, retries int, channel text", "1|x|0|mail"), "orders")
+	require.NoError(t, err)
+	present := settings.Settings{Topic: "orders"}
+	require.Contains(t, s.Spec(present, Output{}), "policy: Delete")
+	present.Retention.Policy = settings.RetentionKeep
+	spec := s.Spec(present, Output{})
+	assert.Contains(t, spec, "policy: Keep")
+	assert.NotContains(t, spec, "Delete")
+	assert.Contains(t, spec, "If channel holds each row's own topic")
+}

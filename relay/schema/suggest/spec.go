@@ -12,6 +12,10 @@ import (
 func (s Suggestion) Spec(present settings.Settings, o Output) string {
 	hasTopic := present.Topic != "" || present.TopicFrom.Template != ""
 	s.Entries = slices.DeleteFunc(s.sortedEntries(), func(e Entry) bool { return hasTopic && strings.HasPrefix(e.Key, "topic") })
+	if present.Retention.Policy == settings.RetentionKeep { // A guess must not delete rows that the user keeps.
+		s.Entries = slices.DeleteFunc(s.Entries, func(e Entry) bool { return strings.HasPrefix(e.Key, "retention.") })
+		s.Entries = append(s.Entries, Entry{Key: "retention.policy", Value: string(settings.RetentionKeep), Why: "Published rows stay."})
+	}
 	if present.Delivery == settings.ExactlyOnce && !s.ByShard {
 		s.Entries = append(s.Entries, Entry{
 			Key: "delivery", Value: string(settings.AtLeastOnce),

@@ -38,13 +38,12 @@ func (g *guesser) guessTopic(given string) {
 		delete(g.taken, c)
 		c = nil
 	}
-	g.mapOrOmit("topic", c, "Each row seems to name its topic here. Rows with NULL go to the topic above.")
+	g.mapOrOmit("topic", c, "Each row seems to name its topic here. Rows with NULL go to the fleet's topic.")
 	if given != "" {
-		why := "From --topic."
 		if vague := g.candidates(slices.Concat(routeNames, bareName), serves("topic"), holdsTopics); c == nil && len(vague) > 0 {
-			why += " If " + scalar(vague[0].Name) + " holds each row's own topic, write it as mapping.columns.topic."
+			g.note("If %s holds each row's own topic, write it as mapping.columns.topic.", scalar(vague[0].Name))
 		}
-		g.add(Entry{Key: "topic", Value: scalar(given), Why: why})
+		g.add(Entry{Key: "topic", Value: scalar(given), Why: "From --topic."})
 		return
 	}
 	g.add(Entry{Key: "topic", Value: scalar(""), Kind: Question, assumed: "unknown", Why: g.topicQuestion(c)})
