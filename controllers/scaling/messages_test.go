@@ -32,7 +32,7 @@ func oneOf[T any](r *rand.Rand, values ...T) T { return values[r.IntN(len(values
 
 func drawSituation(r *rand.Rand) situation {
 	f := fleet{
-		relays: 1 + r.Int32N(9), age: oneOf[time.Duration](r, 2, 20, 74) * time.Second, perRelay: 50,
+		relays: 1 + r.Int32N(9), age: oneOf(r, 2*time.Second, 20*time.Second, 74*time.Second), perRelay: 50,
 		arrive: oneOf[int64](r, 20, 200, 900), waiting: oneOf[int64](r, 0, 8000), watched: oneOf(r, poll, 3*poll, 6*time.Minute),
 	}
 	f.publish = min(50*int64(f.relays), f.arrive+f.waiting)

@@ -122,9 +122,10 @@ func (p pollersTable) takeOver(t *testing.T, app *shop) {
 	awaitReason(t, p.name, "Ready", "RelaysRunning")
 
 	insert("new")
-	require.NoError(t, stack.Await(t.Context(), 2*time.Minute, "all three rows are published and kept", func(context.Context) (bool, string, error) {
-		count := app.query(t, "SELECT count(*) FROM outbox WHERE "+p.isPublished)
-		return count == "3", count + " are", nil
+	require.NoError(t, stack.Await(t.Context(), 2*time.Minute, "all three rows are published and kept", func(ctx context.Context) (bool, string, error) {
+		var count string
+		err := app.pool.QueryRow(ctx, "SELECT count(*)::text FROM outbox WHERE "+p.isPublished).Scan(&count)
+		return count == "3", count + " are", err
 	}))
 	require.ElementsMatch(t, []string{`waiting {"card": "confidential"}`, `new {"card": "confidential"}`}, keysAndValues(t, p.name))
 	require.Equal(t, "Keep", kubectlOutput(t, "get", "outboxrelay/orders", "-n", p.name, "-o", "jsonpath={.spec.retention.policy}"))

@@ -53,7 +53,8 @@ func adviseCandidates(m outbox.Mapping, mapped settings.MappedColumn, candidates
 		alternative = "add " + quoted(mapped.Column) + " yourself"
 	}
 	return fmt.Sprintf("schema apply does not add %s, because the application may keep that value in %s: "+
-		"set mapping.%s to the right column, or %s", quoted(mapped.Column), quotedList(candidates), outbox.SettingOf(mapped.Role), alternative)
+		"set mapping.%s to the right column, or %s",
+		quoted(mapped.Column), quotedList(candidates), outbox.SettingOf(mapped.Role), alternative)
 }
 
 // candidateDetails lists the roles that the user must map and their candidates, so that the status
