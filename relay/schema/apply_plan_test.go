@@ -60,7 +60,7 @@ func TestOneRunReportsAllFindingsAndChangesNothing(t *testing.T) {
 	for _, want := range []string{
 		`ColumnsMissing: .*the table has "eventId": set columns.eventID .*schema apply adds topic, .*set columns.topic: ""`,
 		`ColumnsMistyped: .*"created_at" is bigint, and columns.createdAt takes timestamp with time zone, .*to a new name, which schema apply adds, or to ""`,
-		`ColumnsUnwritable: .*claim_token`, `IDNotUnique: .*add a unique index\n`,
+		`ColumnsUnwritable: .*claim_token`, `IDNotUnique: .*add a unique index; relayfleet schema suggest prints a mapping that fits the table\n`,
 		`StatusNotAllowed: the type character varying\(6\) .* refuses INPROGRESS,`, `StatusNotAllowed: the constraint .* refuses FAILED,`,
 	} {
 		require.Regexp(t, want, text.String())
