@@ -175,6 +175,8 @@ func testBinaryEnvelope(u *user) {
 	t := u.t
 	u.create("binary_envelope")
 	assert.Contains(t, u.suggest("--table", "outgoing", "--topic", "orders"), "body seems to hold a binary envelope")
+	assert.Contains(t, u.file(), `key: [owner_id, ""]`)
+	u.edit(`    key: ""`)
 	_, refusal, err := u.try(apply)
 	require.Error(t, err)
 	assert.Contains(t, refusal, "mapping.columns.payload")
