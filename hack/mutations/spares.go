@@ -60,7 +60,7 @@ var spareMutations = []mutation{
 	},
 	{
 		"a relay that keeps its shards without acknowledgements",
-		overlay.Change{File: pipeline + "/batch.go", Old: `case w.resignIfUnanswered(workCtx, leased, err):`},
+		overlay.Change{File: pipeline + "/batch.go", Old: `w.resignIfUnanswered(workCtx, leased, failed.Err)`, New: `false`},
 		test{pipeline, "TestRelayResignsOnlyWithoutAnyAcknowledgement/requests_vanish"},
 	},
 	{
@@ -77,6 +77,16 @@ var spareMutations = []mutation{
 		"a relay that waits for all timeouts of connections that hang",
 		overlay.Change{File: pipeline + "/lease.go", Old: `p.checkOverdue(ctx, leased)`},
 		test{pipeline, "TestRelayResignsOnlyWithoutAnyAcknowledgement/connections_hang"},
+	},
+	{
+		"a health check that comes too early to count under a long lease",
+		overlay.Change{File: pipeline + "/resign.go", Old: `untilCheck() > 0`, New: `false`},
+		test{pipeline, "TestRelayWhosePathHangsResignsUnderAnyLease"},
+	},
+	{
+		"an idle relay that peeks until it loses its shards",
+		overlay.Change{File: pipeline + "/polling.go", Old: `max(untilIdleClaim, untilPeek)`, New: `event.IdleClaimEvery`},
+		test{pipeline, "TestNextStepClaimsBeforeARelayLosesItsShards"},
 	},
 	{
 		"a batch that is sent after its relay has resigned",

@@ -47,21 +47,25 @@ func (c *claimer) run(ctx context.Context) {
 		b, ok := c.claim(ctx, event.ClaimRequest{Bytes: c.batchBytes()})
 		c.waiter.claimed(b, isAnnounced)
 		c.dispatch(ctx, b, false)
-		// No notification announces the next suspected poison events. After a failure, the circuit
-		// breaker decides when to try again.
-		tookPoison := b.PoisonWaiting && c.claimPoison(ctx) > 0
-		atOnce, foundRows = b.More || tookPoison || !ok, len(b.Events) > 0
+		// After a failure, the circuit breaker decides when to try again.
+		atOnce, foundRows = b.More || !ok, len(b.Events) > 0
+		if b.PoisonWaiting {
+			taken := c.claimPoison(ctx)
+			atOnce = atOnce || taken > 0 // No notification announces the next suspected poison events.
+		}
 	}
 }
 
 // wake is step 1. It blocks until the table may have due rows (polling.go), the workers can use
 // another batch, and no circuit breaker is tripped (breaker.go). It fails only when ctx ends.
 func (c *claimer) wake(ctx context.Context, atOnce, foundRows bool) (isAnnounced bool, err error) {
-	isAnnounced = atOnce || c.waiter.wait(ctx, foundRows)
+	if !atOnce {
+		isAnnounced = c.waiter.wait(ctx, foundRows)
+	}
 	if err := cmp.Or(context.Cause(ctx), c.mode.waitToClaim(ctx)); err != nil {
 		return false, err
 	}
-	return isAnnounced, c.waitAllHealthy(ctx)
+	return atOnce || isAnnounced, c.waitAllHealthy(ctx)
 }
 
 // claim is step 2. It takes as many rows as the batch size and the rate limit allow, and returns an
@@ -157,8 +161,7 @@ type attemptedBatch struct {
 	unackedByHealthyBroker bool
 }
 
-// attempt calls send once, and decides whether an error of it means an outage of the broker, a
-// poison event (poison.go), or that other relays should try (resign.go).
+// attempt calls send once, and reacts to its success or failure.
 func (w *worker) attempt(workCtx context.Context, leased *leasedBatch, send sendFunc) attemptedBatch {
 	b := leased.batch
 	defer w.inFlight.dropPayloads(b)
@@ -177,8 +180,8 @@ func (w *worker) attempt(workCtx context.Context, leased *leasedBatch, send send
 		err = errors.Join(fmt.Errorf("publish: %d outcomes for %d events", len(outcomes), len(b.Events)), err)
 		outcomes = make([]event.Outcome, len(b.Events))
 	}
-	took := time.Since(begin)
-	w.observe(Published{Batch: b, Outcomes: outcomes, Took: took, Err: err})
+	result := Published{Batch: b, Outcomes: outcomes, Took: time.Since(begin), Err: err}
+	w.observe(result)
 
 	attempted := attemptedBatch{leasedBatch: leased, outcomes: outcomes}
 	switch {
@@ -190,14 +193,26 @@ func (w *worker) attempt(workCtx context.Context, leased *leasedBatch, send send
 		}
 	case workCtx.Err() != nil || leased.leaseLost.Load():
 		// A shutdown or a lost claim ended the send; the broker did not fail.
-	case w.resignIfUnanswered(workCtx, leased, err):
-	case hasKind(outcomes, event.Unknown) && !w.config.Diagnose(Broker, err).Outage && w.brokerIsHealthy(workCtx, leased):
-		attempted.unackedByHealthyBroker = true
-		w.observe(PoisonSuspected{Batch: b, Took: took, Err: err})
 	default:
-		w.broker.trip(err)
+		attempted.unackedByHealthyBroker = w.handleFailure(workCtx, leased, result)
 	}
 	return attempted
+}
+
+// handleFailure does one of three things after a failed send: it leaves the shards to other relays
+// (resign.go), suspects a poison event (poison.go), or trips the broker's circuit breaker.
+func (w *worker) handleFailure(workCtx context.Context, leased *leasedBatch, failed Published) (unackedByHealthyBroker bool) {
+	if hasResigned := w.resignIfUnanswered(workCtx, leased, failed.Err); hasResigned {
+		return false
+	}
+	if hasKind(failed.Outcomes, event.Unknown) && !w.config.Diagnose(Broker, failed.Err).Outage {
+		if isHealthy := w.examineBroker(workCtx, leased); isHealthy {
+			w.observe(PoisonSuspected{Batch: failed.Batch, Took: failed.Took, Err: failed.Err})
+			return true
+		}
+	}
+	w.broker.trip(failed.Err)
+	return false
 }
 
 // send runs steps 3 to 5. The encoded events go into its own copy of b, so the store later settles
@@ -317,9 +332,5 @@ func hasKind(outcomes []event.Outcome, kind event.OutcomeKind) bool {
 }
 
 func allUnsent(b event.Batch) []event.Outcome {
-	outcomes := make([]event.Outcome, len(b.Events))
-	for i := range outcomes {
-		outcomes[i].Kind = event.Unsent
-	}
-	return outcomes
+	return slices.Repeat([]event.Outcome{{Kind: event.Unsent}}, len(b.Events))
 }

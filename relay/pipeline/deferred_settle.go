@@ -67,12 +67,10 @@ func (m shardMode) deferSettle(workCtx context.Context, attempted attemptedBatch
 	if m.deferred.claims.Load() != attempted.claimsBefore {
 		signal(m.deferred.claimWanted)
 	}
-	timer := time.NewTimer(maxSettleDelay)
-	defer timer.Stop()
 	select {
 	case settled := <-offer.settled:
 		return settled
-	case <-timer.C:
+	case <-time.After(maxSettleDelay):
 	case <-m.stopping:
 	}
 	return m.deferred.withdraw(offer)

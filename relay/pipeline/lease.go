@@ -42,8 +42,7 @@ type leasedBatch struct {
 	end time.Time
 
 	cancelRenewal context.CancelFunc
-	// firstRenewal is the timer that starts the renewing goroutine, and renewing waits for that
-	// goroutine. The timer is nil if the lease is not renewed.
+	// firstRenewal starts the renewal and checkOverdue, and renewing waits for both.
 	firstRenewal *time.Timer
 	renewing     sync.WaitGroup
 }
@@ -63,23 +62,21 @@ func (p *Pipeline) startRenewal(ctx context.Context, b event.Batch, claimedAsPoi
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	leased.cancelRenewal = cancel
 	p.inFlight.begin(b)
-	if p.config.MaxClaimDuration > b.Lease {
-		// Most batches end long before their first renewal, so a timer saves them a goroutine. The first
-		// third of the lease counts from the start of the claim, so a slow claim is renewed at once.
-		leased.renewing.Add(1)
-		leased.firstRenewal = time.AfterFunc(time.Until(b.Started.Add(b.Lease/renewalsPerLease)), func() {
-			defer leased.renewing.Done()
-			leased.renewing.Go(func() { p.checkOverdue(ctx, leased) })
-			p.renew(ctx, leased)
-		})
-	}
+	// Most batches end long before their first renewal, so a timer saves them a goroutine. The first
+	// third of the lease counts from the start of the claim, so a slow claim is renewed at once.
+	leased.renewing.Add(1)
+	leased.firstRenewal = time.AfterFunc(time.Until(b.Started.Add(b.Lease/renewalsPerLease)), func() {
+		defer leased.renewing.Done()
+		leased.renewing.Go(func() { p.checkOverdue(ctx, leased) })
+		p.renew(ctx, leased)
+	})
 	return leased
 }
 
 // stopRenewal waits for a running renewal, which would contend with the settle for the same rows.
 func (leased *leasedBatch) stopRenewal() {
 	leased.cancelRenewal()
-	if leased.firstRenewal != nil && leased.firstRenewal.Stop() {
+	if leased.firstRenewal.Stop() {
 		leased.renewing.Done()
 	}
 	leased.renewing.Wait()

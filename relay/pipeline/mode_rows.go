@@ -57,12 +57,7 @@ func (m *rowMode) runWorker(workCtx context.Context, w *worker) {
 // refundTopicOutages gives back the attempt that the claim has counted for events whose topic has
 // an outage. It must precede the settle, which ends the claim.
 func (m *rowMode) refundTopicOutages(workCtx context.Context, attempted attemptedBatch) {
-	var events []int
-	for i, o := range attempted.outcomes {
-		if o.RetryAfter > 0 {
-			events = append(events, i)
-		}
-	}
+	events := indexes(attempted.outcomes, func(o event.Outcome) bool { return o.RetryAfter > 0 })
 	if len(events) > 0 {
 		attempted.stopRenewal()
 		m.releaseEvents(workCtx, attempted.leasedBatch, events, event.RefundOnly)
@@ -93,10 +88,7 @@ func (m *rowMode) expectRows(settled []event.Settlement) {
 		}
 	}
 	if isChanged {
-		select {
-		case m.changed <- struct{}{}:
-		default: // A signal is pending.
-		}
+		signal(m.changed)
 	}
 }
 
@@ -161,7 +153,7 @@ func (u *unsettled) keyOf(e *event.Event) string {
 // has failed. It remembers the published ones among them, and forgets the events that are now
 // recorded.
 func (u *unsettled) settled(b event.Batch, settlements []event.Settlement, failed []int) {
-	published := indexes(settlements, event.Sent)
+	published := indexes(settlements, func(s event.Settlement) bool { return s.Action == event.Sent })
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if len(failed)+len(u.byKey) == 0 || len(published) == 0 {

@@ -266,7 +266,7 @@ func TestUnansweredSuspectedShardsAreAnOutageUntilAnEventIsPublished(t *testing.
 		f, _ := newShardFixture(0, 1)
 		isBlamed := func(id string) bool {
 			leased := &leasedBatch{batch: event.Batch{Events: []event.Event{{ID: id}}}, claimedAsPoison: true, end: time.Now().Add(time.Minute)}
-			return f.pipeline.brokerIsHealthy(t.Context(), leased)
+			return f.pipeline.examineBroker(t.Context(), leased)
 		}
 		require.Equal(t, []bool{true, true, false, false}, []bool{isBlamed("a"), isBlamed("a"), isBlamed("b"), isBlamed("b")})
 		f.pipeline.outageDetector.sawPublished()

@@ -176,7 +176,7 @@ func TestBrokerIsHealthy(t *testing.T) {
 					f.pipeline.outageDetector.sawPublished()
 				}
 				held := &leasedBatch{batch: batch("a", "b"), claimedAsPoison: tc.poison, end: time.Now().Add(30 * time.Second)}
-				require.Equal(t, tc.healthy, f.pipeline.brokerIsHealthy(t.Context(), held))
+				require.Equal(t, tc.healthy, f.pipeline.examineBroker(t.Context(), held))
 				require.Equal(t, tc.asked, f.broker.count())
 			})
 		})

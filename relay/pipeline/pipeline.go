@@ -1,8 +1,10 @@
 package pipeline
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -102,15 +104,9 @@ type Pipeline struct {
 
 // New returns a pipeline that starts with Run.
 func New(c Config) *Pipeline {
-	if c.Grace == 0 {
-		c.Grace = defaultGrace
-	}
-	if c.MaxBytes == 0 {
-		c.MaxBytes = defaultMaxBytes
-	}
-	if c.Log == nil {
-		c.Log = slog.New(slog.DiscardHandler)
-	}
+	c.Grace = cmp.Or(c.Grace, defaultGrace)
+	c.MaxBytes = cmp.Or(c.MaxBytes, defaultMaxBytes)
+	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	c.Observer = Observers(c.Observer)
 	p := &Pipeline{
 		config: c, observe: c.Observer,
@@ -232,14 +228,7 @@ func (s *watchdog) isStuck() bool {
 
 // Live reports whether no claim, send or settle is stuck. Waiting for an outage to end counts as
 // idle.
-func (p *Pipeline) Live() bool {
-	for _, s := range p.watchdogs {
-		if s.isStuck() {
-			return false
-		}
-	}
-	return true
-}
+func (p *Pipeline) Live() bool { return !slices.ContainsFunc(p.watchdogs, (*watchdog).isStuck) }
 
 func (p *Pipeline) newWatchdog() *watchdog {
 	s := &watchdog{}

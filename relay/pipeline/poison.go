@@ -76,15 +76,15 @@ func (d *outageDetector) isConfirmed() bool {
 	return d.confirmed
 }
 
-// brokerIsHealthy decides whether the unknown outcomes of a batch may be blamed on its events
-// instead of on an outage.
+// examineBroker records a batch with unknown outcomes, and finds out whether they may be blamed on
+// its events instead of on an outage.
 //
 // If the previous batch with unknown outcomes had other events, the broker has an outage, unless
 // this batch consists of suspected poison events. With a ShardStore, a confirmed outage also
 // explains such a batch, because the outage may be why its events are suspected. In all other cases
 // the health check decides.
-func (p *Pipeline) brokerIsHealthy(workCtx context.Context, leased *leasedBatch) bool {
-	if p.outageDetector.sawUnknown(leased.batch) && !leased.claimedAsPoison {
+func (p *Pipeline) examineBroker(workCtx context.Context, leased *leasedBatch) (isHealthy bool) {
+	if unrelated := p.outageDetector.sawUnknown(leased.batch); unrelated && !leased.claimedAsPoison {
 		return false
 	}
 	if p.mode.outageLooksLikePoison() && leased.claimedAsPoison && p.outageDetector.isConfirmed() {

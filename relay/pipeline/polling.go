@@ -6,7 +6,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// This file has the rule that decides when a relay claims. waiter.go collects what the rule needs
+// This file has the rule for a claimer that waits for rows. waiter.go collects what the rule needs
 // to know, and follows it.
 //
 // A claim that no signal has asked for is a poll. A peek reads the position of the table's
@@ -57,7 +57,12 @@ const (
 	peek
 )
 
-// nextStep says how long the claimer sleeps unless a signal arrives, and what it does then.
+// nextStep says how long the claimer sleeps unless a signal arrives, and what it does then. It
+// claims at most two ticks after IdleClaimEvery, well before an idle relay would lose its shards.
+//
+// It does not decide the claims under a backlog, which follow each other at once (batch.go), nor
+// when a deferred settle signals for a claim, nor the poll interval (waiter.claimed). Busy workers,
+// a tripped circuit breaker and the rate limit can all delay the claim that it asks for.
 func nextStep(s situation) (sleep time.Duration, then step) {
 	earliest := max(0, s.batchWait-s.sinceClaim)
 	untilIdleClaim := max(0, event.IdleClaimEvery-s.sinceClaim)

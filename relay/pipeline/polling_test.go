@@ -5,6 +5,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/relayfleet/relayfleet/relay/event"
 )
 
 func TestNextStep(t *testing.T) {
@@ -40,4 +44,41 @@ func TestNextStep(t *testing.T) {
 		assert.Equal(t, test.sleep, sleep, name)
 		assert.Equal(t, test.then, then, name)
 	}
+}
+
+// A relay loses its shards after twice IdleClaimEvery without a claim. The test follows a whole
+// wait, in which anything but the time since the last claim may change between two steps.
+func TestNextStepClaimsBeforeARelayLosesItsShards(t *testing.T) {
+	const latestClaim = event.IdleClaimEvery + 2*event.Tick
+	require.Less(t, latestClaim, 2*event.IdleClaimEvery)
+	situations := rapid.Custom(func(t *rapid.T) situation {
+		between := func(name string, low, high time.Duration) time.Duration {
+			return time.Duration(rapid.Int64Range(int64(low), int64(high)).Draw(t, name))
+		}
+		flag := func(name string) bool { return rapid.Bool().Draw(t, name) }
+		return situation{
+			sinceInsert: between("sinceInsert", 0, time.Hour), untilTick: between("untilTick", time.Millisecond, event.Tick),
+			batchWait: between("batchWait", 0, shardBatchWait), pollInterval: between("pollInterval", 0, longestPoll),
+			isSignalled: flag("isSignalled"), hasDrawn: flag("hasDrawn"), isSpare: flag("isSpare"),
+			expectsSignals: flag("expectsSignals"), canPeek: flag("canPeek"), isDrained: flag("isDrained"),
+		}
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		// Few random situations lead to a peek, so this one is made to keep the relay peeking.
+		idle := situations.Draw(t, "idle")
+		idle.isSignalled, idle.hasDrawn, idle.isSpare, idle.canPeek, idle.isDrained = false, false, false, true, true
+		changes := rapid.SliceOfN(situations, 20, 20).Draw(t, "changes")
+		for then := peek; then == peek; {
+			for _, s := range append(changes, idle) {
+				s.sinceClaim = idle.sinceClaim
+				sleep, next := nextStep(s)
+				if s.sinceClaim+sleep > latestClaim || (next == peek && sleep <= 0) {
+					t.Fatalf("the claimer sleeps for %s in %+v", sleep, s)
+				}
+			}
+			var sleep time.Duration
+			sleep, then = nextStep(idle)
+			idle.sinceClaim += sleep
+		}
+	})
 }

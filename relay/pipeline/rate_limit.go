@@ -120,7 +120,7 @@ func (c *claimer) spendTokens(claimed, allowed int) {
 	switch {
 	case 2*claimed >= allowed:
 		t.demand = min(max(t.demand, 2*claimed), c.config.BatchSize)
-	case claimed > 0 || c.inFlight.endedSignal(1) == nil:
+	case claimed > 0 || !c.inFlight.hasAtLeast(1):
 		t.demand = 0
 	}
 }

@@ -17,16 +17,21 @@ import (
 const (
 	// shortestSilence keeps a change of leader from causing a resignation under a short lease.
 	shortestSilence = 5 * time.Second
-	// overdueCheckTimeout bounds the health check for a batch that is past its first deadline.
+	// overdueCheckTimeout bounds the health check for a batch that is still being sent.
 	overdueCheckTimeout = 5 * time.Second
 )
+
+// toleratedSilence is how long a relay keeps its shards without any acknowledgement. Half a lease
+// is how long the broker has for a request.
+func toleratedSilence(lease time.Duration) time.Duration { return max(lease/2, shortestSilence) }
 
 // acknowledgements knows for how long the broker has not acknowledged the batches of a relay.
 type acknowledgements struct {
 	mu     sync.Mutex
 	lastAt time.Time
-	// missingSince is the start of the first batch that has failed after lastAt, or zero.
-	missingSince time.Time
+	// missingSince is the earliest start of a batch that has failed after lastAt, or zero. missedAt is
+	// the time of the latest failure.
+	missingSince, missedAt time.Time
 }
 
 func (a *acknowledgements) received() {
@@ -35,23 +40,31 @@ func (a *acknowledgements) received() {
 	a.lastAt, a.missingSince = time.Now(), time.Time{}
 }
 
-// missed notes a batch without an answer, and reports whether the relay should resign. It should
-// after half a lease without any acknowledgement, which is how long the broker has for a request.
+// silenceSince returns the time since start or since the last acknowledgement, whichever is later.
+func (a *acknowledgements) silenceSince(start time.Time) time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return min(time.Since(start), time.Since(a.lastAt))
+}
+
+// missed notes a batch without an answer, and reports whether the relay should resign.
 //
 // Suspected poison events are sent alone, so no other batch can be acknowledged meanwhile. They
 // count only after another failure, but then at once, before they use up an attempt.
 func (a *acknowledgements) missed(leased *leasedBatch) (lastAt time.Time, shouldResign bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	hasFailedBefore := !a.missingSince.IsZero()
-	if !hasFailedBefore {
-		a.missingSince = leased.batch.Started
+	b, hasFailedBefore := leased.batch, !a.missingSince.IsZero()
+	hasPaused := b.Started.Sub(a.missedAt) > b.Lease // A time as a spare is not the broker's silence.
+	if !hasFailedBefore || hasPaused || b.Started.Before(a.missingSince) {
+		a.missingSince = b.Started
 	}
+	a.missedAt = time.Now()
 	if leased.claimedAsPoison {
 		return a.lastAt, hasFailedBefore
 	}
 	silence := min(time.Since(a.missingSince), time.Since(a.lastAt))
-	return a.lastAt, silence >= max(leased.batch.Lease/2, shortestSilence)
+	return a.lastAt, silence >= toleratedSilence(b.Lease)
 }
 
 // resignations lets one batch at a time cause a resignation.
@@ -81,7 +94,10 @@ func (p *Pipeline) resignIfUnanswered(ctx context.Context, leased *leasedBatch, 
 	}
 	acknowledgedAt, shouldResign := p.acknowledgements.missed(leased)
 	mayBePoison := leased.claimedAsPoison && !p.outageDetector.isConfirmed()
-	if !shouldResign || !store.Resign(ctx, leased.batch, acknowledgedAt, mayBePoison) {
+	if shouldResign {
+		hasResigned = store.Resign(ctx, leased.batch, acknowledgedAt, mayBePoison)
+	}
+	if !hasResigned {
 		return false
 	}
 	p.config.Log.Warn("broker acknowledges nothing, leaving the shards to other relays", "dependency", Broker, "error", err)
@@ -95,16 +111,25 @@ func (p *Pipeline) resignIfUnanswered(ctx context.Context, leased *leasedBatch, 
 	return true
 }
 
-// checkOverdue checks the broker if a batch is still being sent at its first deadline. It runs
-// beside the renewal of the lease, and ends with it. On connections that hang, the send itself
-// fails only after several timeouts in a row, whose sum depends on the number of brokers.
+// checkOverdue checks the broker once, in the last seconds of the tolerated silence. It runs beside
+// the renewal of the lease, and ends with it. On connections that hang, the send itself fails only
+// after several timeouts in a row, whose sum depends on the number of brokers.
 func (p *Pipeline) checkOverdue(ctx context.Context, leased *leasedBatch) {
-	if _, isByShard := p.config.Store.(ShardStore); !isByShard || job.Sleep(ctx, time.Until(deadline(leased.batch))) != nil {
+	if _, isByShard := p.config.Store.(ShardStore); !isByShard {
 		return
+	}
+	checkAfter := toleratedSilence(leased.batch.Lease) - overdueCheckTimeout
+	untilCheck := func() time.Duration { return checkAfter - p.acknowledgements.silenceSince(leased.batch.Started) }
+	for untilCheck() > 0 {
+		if err := job.SleepExactly(ctx, untilCheck()); err != nil {
+			return
+		}
 	}
 	bounded, cancel := context.WithTimeout(ctx, overdueCheckTimeout)
 	defer cancel()
-	if err := p.config.CheckBroker(bounded); err != nil && ctx.Err() == nil {
+	err := p.config.CheckBroker(bounded)
+	<-bounded.Done() // A quick failure would otherwise come too early to count.
+	if err != nil && ctx.Err() == nil {
 		p.resignIfUnanswered(ctx, leased, err)
 	}
 }

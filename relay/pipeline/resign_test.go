@@ -2,6 +2,7 @@ package pipeline
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -80,6 +82,109 @@ func TestRelayResignsOnlyWithoutAnyAcknowledgement(t *testing.T) {
 				require.EqualValues(t, c.resignations, store.resignations.Load())
 				require.Equal(t, c.suspicions, suspicions)
 			})
+		})
+	}
+}
+
+var leases = []time.Duration{10 * time.Second, 30 * time.Second, 120 * time.Second}
+
+// startTwoBatches runs a relay beside a spare until the test ends. It claims the batches "0" and
+// "10" at once, and every health check from then on gets the reply check.
+func startTwoBatches(t *testing.T, lease, maxClaim time.Duration, r replies, check reply) *fakeShardStore {
+	t.Helper()
+	begin := time.Now()
+	f, store := newShardFixture(20, 2, func(c *Config) {
+		c.Publishers, c.MaxClaimDuration = []Publisher{r, r}, maxClaim
+		c.CheckBroker = func(ctx context.Context) error {
+			if time.Since(begin) == 0 {
+				return nil
+			}
+			if err := job.SleepExactly(ctx, check.after); err != nil {
+				return errSilent
+			}
+			return check.err
+		}
+	})
+	store.hasSpare, store.lease = true, lease
+	t.Cleanup(f.start(t))
+	return store
+}
+
+func TestRelayWhosePathHangsResignsUnderAnyLease(t *testing.T) {
+	const s, ms = time.Second, time.Millisecond
+	endless := reply{after: time.Hour}
+	for name, c := range map[string]struct {
+		other, check reply
+		claimLeases  time.Duration
+		// resignsAt has a time for each of the leases, or zero to leave that lease out.
+		resignsAt []time.Duration
+	}{
+		"the check hangs too":          {endless, endless, 4, []time.Duration{8333 * ms, 15 * s, 60 * s}},
+		"the check fails at once":      {endless, reply{err: errSilent}, 4, []time.Duration{8333 * ms, 15 * s, 60 * s}},
+		"another batch came through":   {reply{after: 2 * s}, endless, 4, []time.Duration{8333 * ms, 17 * s, 62 * s}},
+		"it came through much later":   {reply{after: 50 * s}, endless, 4, []time.Duration{0, 0, 110 * s}},
+		"the claim may not be renewed": {endless, endless, 1, []time.Duration{8 * s, 15 * s, 60 * s}},
+	} {
+		for i, lease := range leases {
+			if c.resignsAt[i] == 0 {
+				continue
+			}
+			t.Run(fmt.Sprint(name, " ", lease), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					store := startTwoBatches(t, lease, c.claimLeases*lease, replies{"0": endless, "10": c.other}, c.check)
+					time.Sleep(c.resignsAt[i] - 10*ms)
+					require.Zero(t, store.resignations.Load())
+					time.Sleep(20 * ms)
+					require.EqualValues(t, 1, store.resignations.Load())
+				})
+			})
+		}
+	}
+}
+
+func TestRelayWhoseBatchesAreOnlyLateKeepsItsShards(t *testing.T) {
+	for _, lease := range leases {
+		inTime := lease/2 - time.Second
+		for name, c := range map[string]struct {
+			first, second time.Duration
+			check         reply
+		}{
+			"a quota delays the batches":         {2 * lease, 2 * lease, reply{}},
+			"the check is slow too":              {2 * lease, 2 * lease, reply{after: 4 * time.Second}},
+			"the check is too slow":              {inTime, 2 * inTime, reply{after: time.Hour}},
+			"the check meets a broker's restart": {inTime, inTime, reply{err: errSilent}},
+		} {
+			t.Run(fmt.Sprint(name, " ", lease), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					store := startTwoBatches(t, lease, 4*lease, replies{"0": {after: c.first}, "10": {after: c.second}}, c.check)
+					time.Sleep(c.second + time.Second)
+					sent, _, _, _ := store.snapshot()
+					require.Len(t, sent, 20)
+					require.Zero(t, store.resignations.Load())
+				})
+			})
+		}
+	}
+}
+
+func TestSilenceCountsFromTheEarliestBatchOfAnOutage(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		// A batch fails at once. After between, a second one fails that has run for took.
+		between, took time.Duration
+		shouldResign  bool
+	}{
+		"two quick failures":        {5 * s, s, false},
+		"failures for half a lease": {15 * s, s, true},
+		"an older batch fails last": {5 * s, 15 * s, true},
+		"after a time as a spare":   {time.Hour, s, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var a acknowledgements
+			a.missed(&leasedBatch{batch: event.Batch{Started: time.Now(), Lease: 30 * s}})
+			time.Sleep(c.between)
+			_, shouldResign := a.missed(&leasedBatch{batch: event.Batch{Started: time.Now().Add(-c.took), Lease: 30 * s}})
+			require.Equal(t, c.shouldResign, shouldResign, name)
 		})
 	}
 }

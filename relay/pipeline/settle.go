@@ -24,10 +24,7 @@ const (
 func (p *Pipeline) releaseBatch(workCtx context.Context, leased *leasedBatch) {
 	defer p.endBatch(workCtx, leased, false)
 	leased.stopRenewal()
-	all := make([]int, len(leased.batch.Events))
-	for i := range all {
-		all[i] = i
-	}
+	all := indexes(leased.batch.Events, func(event.Event) bool { return true })
 	p.releaseEvents(workCtx, leased, all, event.DueNow)
 }
 
@@ -43,7 +40,7 @@ func (p *Pipeline) unsentMode() event.ReleaseMode {
 func (p *Pipeline) writeSettlements(workCtx context.Context, leased *leasedBatch, s []event.Settlement) (failed []int) {
 	var parts [][]int
 	for _, action := range []event.Action{event.Sent, event.Retry, event.Fail} {
-		if some := indexes(s, action); len(some) > 0 {
+		if some := indexes(s, func(s event.Settlement) bool { return s.Action == action }); len(some) > 0 {
 			parts = append(parts, some)
 		}
 	}
@@ -66,10 +63,9 @@ func only(s []event.Settlement, events []int) []event.Settlement {
 	return some
 }
 
-func indexes(s []event.Settlement, action event.Action) []int {
-	var found []int
-	for i := range s {
-		if s[i].Action == action {
+func indexes[T any](all []T, matches func(T) bool) (found []int) {
+	for i := range all {
+		if matches(all[i]) {
 			found = append(found, i)
 		}
 	}

@@ -37,32 +37,35 @@ func (w *waiter) wait(ctx context.Context, foundRows bool) (isAnnounced bool) {
 			s.batchWait = polling.batchWait
 		}
 		sleep, then := nextStep(s)
-		switch {
-		case s.isSignalled:
+		if s.isSignalled {
 			_ = job.Sleep(ctx, sleep)
-		case w.awaitSignal(ctx, polling, sleep):
+		} else if hasArrived := w.awaitSignal(ctx, polling, sleep); hasArrived {
 			isAnnounced = true
 			continue
 		}
 		if then == claim {
-			return w.takeSignals(polling) || isAnnounced
+			hadSignals := w.takeSignals(polling)
+			return isAnnounced || hadSignals
 		}
 		hasDrawn = w.peek(ctx)
 	}
 	return false
 }
 
-// awaitSignal reports whether a signal arrives in time. A spare ignores notifications, because it
-// has nothing to claim.
-func (w *waiter) awaitSignal(ctx context.Context, polling polling, timeout time.Duration) bool {
-	notifications := w.config.Notifications
+// notifications is nil for a spare, which has nothing to claim.
+func (w *waiter) notifications(polling polling) <-chan struct{} {
 	if polling.isSpare {
-		notifications = nil
+		return nil
 	}
+	return w.config.Notifications
+}
+
+// awaitSignal reports whether a signal arrives in time.
+func (w *waiter) awaitSignal(ctx context.Context, polling polling, timeout time.Duration) bool {
 	select {
 	case <-time.After(timeout):
 		return false
-	case <-notifications:
+	case <-w.notifications(polling):
 		w.notified()
 	case <-polling.changed:
 	case <-w.deferred.claimWanted:
@@ -74,7 +77,7 @@ func (w *waiter) awaitSignal(ctx context.Context, polling polling, timeout time.
 // takeSignals consumes the pending signals, and reports whether there were any. The next claim
 // covers them all, so they must not cause another.
 func (w *waiter) takeSignals(polling polling) bool {
-	isNotified := !polling.isSpare && received(w.config.Notifications)
+	isNotified := received(w.notifications(polling))
 	if isNotified {
 		w.notified()
 	}

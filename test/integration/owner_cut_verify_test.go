@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +17,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/load"
 	"github.com/relayfleet/relayfleet/test/kit/releases"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
@@ -129,6 +132,114 @@ func TestOwnerCutOffLeavesItsShardsToASpare(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The hang begins with a produce request, which has the longest timeout.
+func TestOwnerCutOffByAHangResignsAfterHalfALease(t *testing.T) {
+	t.Parallel()
+	const s, handover = time.Second, 4 * time.Second
+	for lease, resignsAfter := range map[time.Duration]time.Duration{10 * s: 8400 * time.Millisecond, 30 * s: 15 * s, 120 * s: 60 * s} {
+		t.Run(lease.String(), func(t *testing.T) {
+			t.Parallel()
+			f := newCutFleet(t, settings.ExactlyOnce)
+			f.SetLease(lease)
+			owner, spare := f.startProxied(shards.Count), f.startProxied(0)
+			stop := f.produceForKeys(200)
+			owner.proxy.OnProduce(func(_ testnet.KafkaRequest, forward func() ([]byte, error)) ([]byte, error) {
+				owner.hang()
+				return forward()
+			})
+			spare.awaitShards(shards.Count)
+			stop()
+			f.requireDeliveredWithin(resignsAfter + handover)
+			require.Equal(t, 1, owner.resignations())
+		})
+	}
+}
+
+// usualLease is the default of the settings.
+const usualLease = 30 * time.Second
+
+// requireKeepsShards watches the owner of all shards for that long.
+func (r *relay) requireKeepsShards(d time.Duration) {
+	r.f.t.Helper()
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(often) {
+		require.Equal(r.f.t, shards.Count, r.ownedShards())
+	}
+	require.NotContains(r.f.t, r.log(), resignationLine)
+}
+
+func TestOwnerOfASlowBrokerKeepsItsShards(t *testing.T) {
+	t.Parallel()
+	for name, delay := range map[string]struct{ produce, all time.Duration }{
+		"produce requests": {produce: 12 * time.Second},
+		"all requests":     {all: 4 * time.Second},
+	} {
+		for _, keys := range []int{1, 200} {
+			t.Run(fmt.Sprint(name, " ", keys), func(t *testing.T) {
+				t.Parallel()
+				f := newCutFleet(t, settings.ExactlyOnce)
+				f.SetLease(usualLease)
+				owner := f.startProxied(shards.Count)
+				f.startProxied(0)
+				stop := f.produceForKeys(keys)
+				owner.proxy.OnProduce(func(_ testnet.KafkaRequest, forward func() ([]byte, error)) ([]byte, error) {
+					time.Sleep(delay.produce)
+					return forward()
+				})
+				owner.proxy.OnResponse(func(client net.Conn, response []byte) error {
+					time.Sleep(delay.all)
+					return testnet.WriteFrame(client, response)
+				})
+				owner.requireKeepsShards(usualLease + 10*time.Second)
+				owner.heal()
+				owner.proxy.OnResponse(nil)
+				stop()
+				f.requireDeliveredWithin(soon)
+			})
+		}
+	}
+}
+
+// The test is not parallel, because starting brokers would delay the takeovers that the others
+// time.
+func TestOwnerKeepsItsShardsUnderAQuotaAndARollingRestart(t *testing.T) {
+	cluster := kafka.StartForTest(t, kafka.Options{Count: 3})
+	f := newQueueFleet(t)
+	f.deliveringExactlyOnce()
+	f.SetLease(usualLease)
+	f.Settings.Kafka = settings.Kafka{BootstrapServers: cluster.Addresses(), Compression: settings.CompressionNone}
+	require.NoError(t, cluster.Admin().CreateTopic(t.Context(), admin.Topic{Name: f.Name, Partitions: partitions, Replicas: 3}))
+	f.consumeFrom(cluster.Admin())
+	owner := f.start()
+	owner.awaitShards(shards.Count)
+	require.Eventually(t, f.start().isReady, soon, often)
+
+	// Kafka allows a burst of ten seconds, so this event throttles its key for about twenty.
+	const user, bytesPerSecond = "ANONYMOUS", 10_000
+	require.NoError(t, cluster.Admin().Throttle(user, bytesPerSecond))
+	owner.requireKeepsShards(time.Second)
+	require.NoError(t, load.NewProducer(f.Tables, load.Plan{}).Commit(t.Context(), load.NewEvent("large", 30*bytesPerSecond)))
+	owner.awaitLog("quota exceeded")
+	for range 18 { // Each worker has its own connection, and is throttled only after a request on it.
+		f.commitTogether("large", 1)
+		owner.requireKeepsShards(time.Second)
+	}
+	require.NoError(t, cluster.Admin().Throttle(user, 0))
+
+	stop := f.produceForKeys(200)
+	for i := range 3 {
+		require.NoError(t, cluster.StopBroker(t.Context(), i))
+		owner.requireKeepsShards(time.Second)
+		require.NoError(t, cluster.StartBroker(t.Context(), i))
+		require.Eventually(t, func() bool {
+			found, err := cluster.Admin().DescribeTopic(f.Name)
+			return err == nil && !slices.ContainsFunc(found, func(p admin.Partition) bool { return len(p.InSync) < 3 })
+		}, soon, often)
+	}
+	stop()
+	f.requireDeliveredWithin(soon)
+	owner.requireKeepsShards(time.Second)
 }
 
 func TestOwnerCutOffTakesNoShareOfABacklog(t *testing.T) {
