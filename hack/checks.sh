@@ -55,7 +55,7 @@ order/histories() {
 faults/under_load() { in_full ./test/chaos; }
 
 # These tests mostly wait.
-faults/owner_cut_off() { slow_tests -parallel 6; }
+faults/owner_cut_off() { slow_tests -parallel 8; }
 
 # CASES=Rows/refusal selects cases by name.
 round_trips/postgres15() { subtests=15/${CASES:-} slow_tests; }

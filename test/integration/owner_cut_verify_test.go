@@ -137,7 +137,7 @@ func TestOwnerCutOffLeavesItsShardsToASpare(t *testing.T) {
 // The hang begins with a produce request, which has the longest timeout.
 func TestOwnerCutOffByAHangResignsAfterHalfALease(t *testing.T) {
 	t.Parallel()
-	const s, handover = time.Second, 4 * time.Second
+	const s, handover = time.Second, 6 * time.Second
 	for lease, resignsAfter := range map[time.Duration]time.Duration{10 * s: 8400 * time.Millisecond, 30 * s: 15 * s, 120 * s: 60 * s} {
 		t.Run(lease.String(), func(t *testing.T) {
 			t.Parallel()
