@@ -163,8 +163,10 @@ func (d *Drain) wait(ctx context.Context, table drainedTable, idleLimit time.Dur
 		if d.takeIdle() {
 			var left event.Backlog
 			left, sampleErr = table.sample(ctx)
-			if sampleErr == nil && d.isDrained(left, table.capabilities) {
-				return left, failedError(left)
+			if sampleErr == nil {
+				if isDrained := d.noteBacklog(left, table.capabilities); isDrained {
+					return left, failedError(left)
+				}
 			}
 		}
 		switch isPublished, err := d.isStartPublished(ctx, table); {
@@ -203,9 +205,9 @@ func (d *Drain) takeIdle() bool {
 	return idle
 }
 
-// isDrained records a backlog sample, and reports whether nothing is left to publish. The sample
+// noteBacklog records a backlog sample, and reports whether nothing is left to publish. The sample
 // covers the whole table, so a drain also waits for the work of other relays.
-func (d *Drain) isDrained(b event.Backlog, table event.Capabilities) bool {
+func (d *Drain) noteBacklog(b event.Backlog, table event.Capabilities) (isDrained bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if unresolved(b)+d.postponed < unresolved(d.last) && !d.left.isComplete {

@@ -60,8 +60,8 @@ func (b *bundle) add(name string, content []byte) {
 	b.files[name] = content
 }
 
-// succeeded reports whether err is nil. Otherwise it adds the error to the list of missing parts.
-func (b *bundle) succeeded(what string, err error) bool {
+// noteResult adds an error to the list of missing parts, and reports whether err is nil.
+func (b *bundle) noteResult(what string, err error) (ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if err != nil {
@@ -78,11 +78,11 @@ func (b *bundle) addObject(kind string, object metav1.Object) {
 
 func (b *bundle) addRedacted(file string, object any) {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
-	if !b.succeeded(file, err) {
+	if !b.noteResult(file, err) {
 		return
 	}
 	redact(fields)
-	if content, err := yaml.Marshal(fields); b.succeeded(file, err) {
+	if content, err := yaml.Marshal(fields); b.noteResult(file, err) {
 		b.add(file, content)
 	}
 }
@@ -96,16 +96,16 @@ func (b *bundle) collectRelays(ctx context.Context) {
 	api, namespace := b.cluster.Kubernetes, b.relay.Namespace
 	relays := metav1.ListOptions{LabelSelector: fleet.PodSelector(b.relay).String()}
 	deployment, err := api.AppsV1().Deployments(namespace).Get(ctx, resources.Name(b.relay), metav1.GetOptions{})
-	if b.succeeded("the Deployment", err) {
+	if b.noteResult("the Deployment", err) {
 		b.addObject("deployment", deployment)
 	}
-	if list, err := api.AppsV1().ReplicaSets(namespace).List(ctx, relays); b.succeeded("ReplicaSets", err) {
+	if list, err := api.AppsV1().ReplicaSets(namespace).List(ctx, relays); b.noteResult("ReplicaSets", err) {
 		for i := range list.Items {
 			b.addObject("replicaset", &list.Items[i])
 		}
 	}
 	// The ConfigMaps of replays are left out, because they contain event keys.
-	if list, err := api.CoreV1().ConfigMaps(namespace).List(ctx, relays); b.succeeded("the settings", err) {
+	if list, err := api.CoreV1().ConfigMaps(namespace).List(ctx, relays); b.noteResult("the settings", err) {
 		for i := range list.Items {
 			if resources.Owns(b.relay, &list.Items[i]) {
 				b.addObject("configmap", &list.Items[i])
@@ -116,7 +116,7 @@ func (b *bundle) collectRelays(ctx context.Context) {
 
 func (b *bundle) collectReplays(ctx context.Context) {
 	var replays v1alpha1.OutboxReplayList
-	if b.succeeded("OutboxReplays", b.cluster.Client.List(ctx, &replays, client.InNamespace(b.relay.Namespace))) {
+	if b.noteResult("OutboxReplays", b.cluster.Client.List(ctx, &replays, client.InNamespace(b.relay.Namespace))) {
 		for i := range replays.Items {
 			if replay := &replays.Items[i]; replay.Spec.Relay.Name == b.relay.Name {
 				redactReplay(replay)
@@ -125,7 +125,7 @@ func (b *bundle) collectReplays(ctx context.Context) {
 		}
 	}
 	list, err := b.cluster.Kubernetes.BatchV1().Jobs(b.relay.Namespace).List(ctx, b.selecting(resources.ComponentReplay))
-	if b.succeeded("Jobs", err) {
+	if b.noteResult("Jobs", err) {
 		for i := range list.Items {
 			b.addObject("job", &list.Items[i])
 		}
@@ -136,7 +136,7 @@ func (b *bundle) collectPods(ctx context.Context) (pods []corev1.Pod) {
 	components := []string{resources.Selector(b.relay)[componentLabel], resources.ComponentReplay, resources.ProvisionContainer}
 	for _, component := range components {
 		list, err := b.cluster.Kubernetes.CoreV1().Pods(b.relay.Namespace).List(ctx, b.selecting(component))
-		if b.succeeded(component+" pods", err) {
+		if b.noteResult(component+" pods", err) {
 			pods = append(pods, list.Items...)
 		}
 	}
@@ -149,7 +149,7 @@ func (b *bundle) collectPods(ctx context.Context) (pods []corev1.Pod) {
 
 func (b *bundle) collectEvents(ctx context.Context) {
 	list, err := b.cluster.Kubernetes.CoreV1().Events(b.relay.Namespace).List(ctx, metav1.ListOptions{})
-	if !b.succeeded("events", err) {
+	if !b.noteResult("events", err) {
 		return
 	}
 	list.Items = slices.DeleteFunc(list.Items, func(event corev1.Event) bool { return b.objects[event.InvolvedObject.UID] == "" })
@@ -162,7 +162,7 @@ func (b *bundle) collectEvents(ctx context.Context) {
 
 func (b *bundle) collectVersions(pods, managers []corev1.Pod) {
 	lines := []string{"plugin: " + b.version}
-	if server, err := b.cluster.Kubernetes.Discovery().ServerVersion(); b.succeeded("the version of Kubernetes", err) {
+	if server, err := b.cluster.Kubernetes.Discovery().ServerVersion(); b.noteResult("the version of Kubernetes", err) {
 		lines = append(lines, "Kubernetes: "+server.GitVersion)
 	}
 	for _, pod := range slices.Concat(managers, pods) {

@@ -41,7 +41,7 @@ func (b *bundle) findManagers(ctx context.Context) []corev1.Pod {
 	if err == nil && len(list.Items) == 0 {
 		err = errNoManager
 	}
-	if !b.succeeded("the operator's log", err) {
+	if !b.noteResult("the operator's log", err) {
 		return nil
 	}
 	return list.Items
@@ -78,7 +78,7 @@ func (b *bundle) collectLog(ctx context.Context, pod *corev1.Pod, container stri
 		LimitBytes: new(int64(bundleLogBytes)),
 	}
 	result := b.cluster.Kubernetes.CoreV1().Pods(pod.Namespace).GetLogs(pod.Name, options).Do(ctx)
-	if !b.succeeded(file, result.Error()) {
+	if !b.noteResult(file, result.Error()) {
 		return
 	}
 	log, _ := result.Raw() // Checked above with Error, which has the API server's own message.

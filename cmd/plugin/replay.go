@@ -226,11 +226,11 @@ func (r *replayRun) run(ctx context.Context, relay client.ObjectKey) error {
 		return fmt.Errorf("%w\nNo event was %s. OutboxReplay %s is kept, so that you can inspect it", err, r.words.done, r.key)
 	case err != nil:
 		return errors.Join(fmt.Errorf("the dry run has not finished, and no event was %s: %w", r.words.done, err), r.deleteDryRun(ctx))
-	case !r.approves(ctx, counted):
-		return r.deleteDryRun(ctx)
-	default:
-		return r.replay(ctx)
 	}
+	if isApproved := r.seekApproval(ctx, counted); !isApproved {
+		return r.deleteDryRun(ctx)
+	}
+	return r.replay(ctx)
 }
 
 // noteRepublishLimit tells the user if retention limits what --republish can find. It ignores a
@@ -244,8 +244,8 @@ func (r *replayRun) noteRepublishLimit(ctx context.Context, key client.ObjectKey
 	}
 }
 
-// approves shows the result of the dry run, and decides whether to go on.
-func (r *replayRun) approves(ctx context.Context, counted fleet.ReplaySummary) bool {
+// seekApproval shows the result of the dry run, and decides whether to go on.
+func (r *replayRun) seekApproval(ctx context.Context, counted fleet.ReplaySummary) bool {
 	if counted.Selected != nil && *counted.Selected == 0 {
 		state, _ := r.selects()
 		fmt.Fprintf(r.out, "No %s event matches.\n", state)
@@ -262,9 +262,12 @@ func (r *replayRun) approves(ctx context.Context, counted fleet.ReplaySummary) b
 	switch {
 	case r.dryRun.isOn:
 		fmt.Fprintf(r.out, "No event was %s (dry run).\n", r.words.done)
-	case r.execute, canAsk && r.confirms(ctx):
+	case r.execute:
 		return true
 	case canAsk:
+		if isConfirmed := r.askToConfirm(ctx); isConfirmed {
+			return true
+		}
 		fmt.Fprintf(r.out, "No event was %s.\n", r.words.done)
 	default:
 		fmt.Fprintf(r.out, "No event was %s. To %s them, add --execute.\n", r.words.done, r.words.verb)
@@ -272,7 +275,7 @@ func (r *replayRun) approves(ctx context.Context, counted fleet.ReplaySummary) b
 	return false
 }
 
-func (r *replayRun) confirms(ctx context.Context) bool {
+func (r *replayRun) askToConfirm(ctx context.Context) bool {
 	fmt.Fprint(r.notes, r.words.question+" [y/N] ")
 	answers := make(chan string, 1)
 	go func() { // Read in the background, because Ctrl-C does not interrupt a read.

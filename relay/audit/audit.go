@@ -96,7 +96,8 @@ func (a *Auditor) look(ctx context.Context, probe event.Probe) error {
 		a.firstSeenAt = a.seenAt
 	}
 	if snapshot.HasOldestRows {
-		a.oldestRows.update(a.seenAt, snapshot, a.causes.claimedSinceLastCall() && snapshot.HasBlockedRowsFirst)
+		hasClaimed := a.causes.claimedSinceLastCall()
+		a.oldestRows.update(a.seenAt, snapshot, hasClaimed && snapshot.HasBlockedRowsFirst)
 	}
 	free := map[int64]time.Time{}
 	for _, shard := range snapshot.FreeShards {

@@ -77,9 +77,11 @@ func (f *framer) frameWithEarlierVersion(
 			// This version is unusable, and no missing permission explains that. Try the next one.
 		case schema == nil:
 			return false, failure
-		case schema.ContentType == latest.schema.ContentType && f.tryEncode(e, schema, recordName) == nil:
-			f.registry.CountEarlierVersion(key)
-			return true, nil
+		case schema.ContentType == latest.schema.ContentType:
+			if err := f.tryEncode(e, schema, recordName); err == nil {
+				f.registry.CountEarlierVersion(key)
+				return true, nil
+			}
 		}
 	}
 	return false, nil

@@ -97,8 +97,10 @@ func (db *DB) acquireOrShare(ctx context.Context) (*pgxpool.Conn, error) {
 			return conn, err
 		case db.open.Load() == 0, !began.Before(giveUpAt): // There is no connection to wait for, or no time.
 			return conn, err
-		case !db.noteRefusal(err, time.Since(began)):
-			return nil, err
+		default:
+			if mayUseOpen := db.noteRefusal(err, time.Since(began)); !mayUseOpen {
+				return nil, err
+			}
 		}
 	}
 }

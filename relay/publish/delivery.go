@@ -177,7 +177,7 @@ func (d *delivery) prepareRetries(ctx context.Context, s *session, failed []fail
 		d.noteFailure(f.queue.target, f.err)
 	}
 	for _, f := range failed {
-		if !d.shouldRetry(f) {
+		if shouldRetry := d.countFailure(f); !shouldRetry {
 			d.releaseIfTurnedAway(ctx, s, f)
 			d.giveUp(f)
 			continue
@@ -216,7 +216,7 @@ func (d *delivery) refreshTopics(ctx context.Context, s *session, queues []*queu
 	}
 }
 
-func (d *delivery) shouldRetry(f failure) bool {
+func (d *delivery) countFailure(f failure) (shouldRetry bool) {
 	q := f.queue
 	q.err = f.err
 	q.failures++

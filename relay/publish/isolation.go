@@ -109,10 +109,11 @@ type topicFailure struct {
 // works. Otherwise the failure is a problem of the cluster. Neither uses up an attempt.
 func (d *delivery) resolveTopicFailures() {
 	for _, f := range d.topicFailures {
-		switch standing := d.config.Cluster.topics.standing(f.target); {
-		case standing.delaysOthers && standing.mayBeElection:
-			// The events stay as they are, and the next claim brings them again.
-		case !d.postpone(f, standing):
+		standing := d.config.Cluster.topics.standing(f.target)
+		if standing.delaysOthers && standing.mayBeElection {
+			continue // The events stay as they are, and the next claim brings them again.
+		}
+		if isPostponed := d.postpone(f, standing); !isPostponed {
 			d.recordProblem(fmt.Sprintf("send to topic %q", f.target.Topic), f.err)
 		}
 	}

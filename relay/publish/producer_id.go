@@ -177,12 +177,14 @@ func (d *delivery) identify(ctx context.Context, s *session, broker *sarama.Brok
 	if len(found.TopicIDs) == 0 { // Each queue has its error.
 		return failed, nil
 	}
-	if !s.cluster.isSameAs(found, names) && s.requestProducerID(ctx, broker, found) != nil {
-		if err := s.initProducerID(ctx, names...); err != nil {
-			return nil, wire.Unsent(err)
+	if !s.cluster.isSameAs(found, names) {
+		if err := s.requestProducerID(ctx, broker, found); err != nil {
+			if err := s.initProducerID(ctx, names...); err != nil {
+				return nil, wire.Unsent(err)
+			}
+			// Another connection has issued the id, so this one is checked in the next round.
+			return failed, nil
 		}
-		// Another connection has issued the id, so this one is checked in the next round.
-		return failed, nil
 	}
 	if s.hasCheckedConnection(broker) {
 		maps.Copy(s.cluster.TopicIDs, found.TopicIDs)

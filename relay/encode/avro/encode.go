@@ -77,9 +77,9 @@ func (s *Schema) AppendJSON(dst, text []byte, recordName string) ([]byte, error)
 		e.out, root = appendLong(e.out, int64(at)), root.branches[at]
 	}
 	failure := e.encode(root, 0)
-	switch {
-	case e.checkLimits() != nil:
-		return nil, e.exceeded
+	switch err := e.checkLimits(); {
+	case err != nil:
+		return nil, err
 	case failure != nil:
 		e.out, e.stepsLeft = e.out[:len(dst)], steps
 		return nil, e.preferWrongValue(root, failure)
@@ -93,8 +93,9 @@ func (s *Schema) AppendJSON(dst, text []byte, recordName string) ([]byte, error)
 // an invalid value if it finds one, and otherwise the original error.
 func (e *encoder) preferWrongValue(root *node, first *misfit) *misfit {
 	e.ignoresMembers = true
-	switch wrong := e.encode(root, 0); {
-	case e.checkLimits() != nil:
+	wrong := e.encode(root, 0)
+	switch err := e.checkLimits(); {
+	case err != nil:
 	case wrong != nil:
 		return wrong
 	default:

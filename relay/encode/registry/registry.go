@@ -214,7 +214,7 @@ func (r *Registry) CountEarlierVersion(key Key) {
 	if r.config.UsedEarlierVersion != nil {
 		r.config.UsedEarlierVersion()
 	}
-	if r.config.FirstUsedEarlierVersion != nil && r.markUsedAsEarlier(key) {
+	if isFirstUse := r.markUsedAsEarlier(key); isFirstUse && r.config.FirstUsedEarlierVersion != nil {
 		r.config.FirstUsedEarlierVersion(key.Subject, key.Version)
 	}
 }

@@ -109,7 +109,9 @@ func (o *Ownership) Keep(ctx context.Context) error {
 	}
 	if o.heldID != 0 {
 		isSessionLost := o.sessionID.Load() == 0 || o.heartbeat(ctx) != nil
-		if isSessionLost || o.endHungTransactions(ctx) {
+		if isSessionLost {
+			o.end(ctx)
+		} else if isOwn := o.endHungTransactions(ctx); isOwn {
 			o.end(ctx)
 		}
 	}

@@ -279,7 +279,10 @@ func (s *Store) reviewRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *s
 	err := s.bisect(ctx, conn, stmts, pending, due, func(row refusingRow) bool {
 		isBadlyEncoded := sqlstore.IsEncodingError(row.err) && !sqlstore.IsCausedByTrigger(row.err)
 		isCertain := othersWork || isBadlyEncoded
-		isFailed := isCertain && s.failRefusing(ctx, conn, stmts, row)
+		isFailed := false
+		if isCertain {
+			isFailed = s.failRefusing(ctx, conn, stmts, row)
+		}
 		isNewlyBlamed := isCertain && !row.isBlamed
 		if reason, _ := row.reason(); isFailed || !row.isLogged || isNewlyBlamed {
 			pending.unclaimable = append(pending.unclaimable, event.UnclaimableRow{Row: row.ID, Reason: reason, IsFailed: isFailed})

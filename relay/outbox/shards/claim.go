@@ -428,8 +428,10 @@ func (c *connection) queryRows(ctx context.Context, claim *claim, q sqlstore.Row
 // abandon ends a claim that has failed, and makes the next one avoid the cause. It returns the
 // error to report.
 func (c *connection) abandon(ctx context.Context, claim *claim, err error) error {
-	if claim.needsCrashEntry && !claim.isListed && c.failUnreadableIDs(ctx, claim, err) {
-		err = errRescan
+	if claim.needsCrashEntry && !claim.isListed {
+		if hasMarked := c.failUnreadableIDs(ctx, claim, err); hasMarked {
+			err = errRescan
+		}
 	}
 	timedOut, mayBeRow := sqlstore.IsTimeout(err), sqlstore.MayBeUnreadable(err)
 	// When claim.sql fails on the content of a row, it cannot tell which row that was. The shards are

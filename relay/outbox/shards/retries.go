@@ -121,7 +121,7 @@ func (s *Store) findRetries(ctx context.Context, session *session) error {
 				isDue = true
 			}
 		}
-		if c.planner.endUnblocking(unblocking) || isDue {
+		if retriesDue := c.planner.endUnblocking(unblocking); retriesDue || isDue {
 			s.signal()
 		}
 		return err

@@ -18,7 +18,11 @@ func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) 
 		return false, err
 	}
 	// A payload that was only unquoted is no sign of an envelope, and its source needs no other role.
-	hasEnvelope := g.own("payload") != nil && g.take(g.free((*Column).isSerializedTwice)) == nil
+	hasEnvelope := g.own("payload") != nil
+	if hasEnvelope {
+		source := g.take(g.free((*Column).isSerializedTwice))
+		hasEnvelope = source == nil
+	}
 	keyed = key != nil
 	switch references := g.free(g.refersToEntity); {
 	case key != nil:

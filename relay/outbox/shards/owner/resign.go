@@ -54,7 +54,9 @@ type resignation struct {
 func (s *Session) Resign(ctx context.Context, f Failure) (hasResigned bool, err error) {
 	err = s.talk(ctx, func(ctx context.Context) error {
 		found, err := ReadOwners(ctx, s.conn, s.config.Keys)
-		hasResigned = err == nil && s.resignation.begin(f, found.Sessions, s.config.Lease)
+		if err == nil {
+			hasResigned = s.resignation.begin(f, found.Sessions, s.config.Lease)
+		}
 		return err
 	})
 	if hasResigned {
