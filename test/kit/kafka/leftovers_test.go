@@ -1,6 +1,8 @@
 package kafka_test
 
 import (
+	"fmt"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -46,6 +48,8 @@ func TestNothingOutlivesAKilledTest(t *testing.T) {
 	_, err := kafka.Find(name)
 	require.ErrorIs(t, err, service.ErrNotFound)
 
+	requireIPv4Socket(t, c.Addresses()[0])
+
 	// A killed JVM does not clean up, so its temporary files must be in the cluster's folder.
 	require.NoError(t, c.Admin().CreateTopic(t.Context(), admin.Topic{
 		Name: "packed", Partitions: 1, Replicas: 1,
@@ -60,6 +64,15 @@ func TestNothingOutlivesAKilledTest(t *testing.T) {
 	require.NoError(t, c.Remove(t.Context()))
 	require.False(t, process.Alive())
 	require.NoDirExists(t, c.Dir())
+}
+
+// requireIPv4Socket checks that the listener is of the only kind that WSL 2 forwards to 127.0.0.1.
+func requireIPv4Socket(t *testing.T, address string) {
+	t.Helper()
+	sockets, err := os.ReadFile("/proc/net/tcp")
+	require.NoError(t, err)
+	const listensOnLoopback = "0100007F:%04X 00000000:0000 0A"
+	require.Contains(t, string(sockets), fmt.Sprintf(listensOnLoopback, netip.MustParseAddrPort(address).Port()))
 }
 
 func TestMissingJavaIsReported(t *testing.T) {

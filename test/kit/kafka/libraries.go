@@ -79,6 +79,8 @@ func (c *Cluster) java(heap, class string, args ...string) []string {
 	}
 	line := []string{
 		"java", "-Xms" + initial, "-Xmx" + heap, "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.io.tmpdir=" + c.temporaryDir(),
+		// Java would bind 127.0.0.1 on an IPv6 socket, which WSL 2 does not forward to Docker Desktop.
+		"-Djava.net.preferIPv4Stack=true",
 		"-cp", filepath.Join(c.state.Libraries, "*"),
 	}
 	return slices.Concat(line, c.archiveFlags(), []string{class}, args)
