@@ -29,7 +29,7 @@ func newCheckout(t *testing.T) checkout {
 	c.write("Makefile", string(makefile))
 	require.NoError(t, os.Mkdir(c.path("bin"), 0o755))
 	const tools = "bash make env uname id dirname realpath sha256sum cut sed mkdir cat flock timeout rm mv find grep tail tr " +
-		"install curl tar gzip pgrep chmod touch sort paste"
+		"install curl tar gzip pgrep chmod touch sort paste mktemp cp"
 	for tool := range strings.FieldsSeq(tools) {
 		path, err := exec.LookPath(tool)
 		require.NoError(t, err)

@@ -18,9 +18,9 @@ func TestMakeForwardsClusterType(t *testing.T) {
 func TestKindNeedsRootfulDocker(t *testing.T) {
 	c := newCheckout(t)
 	c.fake("bin/docker", "exit 1")
-	c.succeeds("hack/cluster/cluster type", "Start it to get a cluster.\nnone\n")
+	c.succeeds("hack/cluster/cluster type", "Start Docker.\nnone\n")
 	c.fake("bin/docker", "echo name=rootless")
-	c.succeeds("hack/cluster/cluster type", "\nnone\n")
+	c.succeeds("hack/cluster/cluster type", "Use another engine.\nnone\n")
 	c.fake("bin/docker", "exit 0")
 	c.succeeds("hack/cluster/cluster type", "kind\n")
 }
@@ -30,4 +30,20 @@ func TestPodsOfDockerDesktopReachTheHostByName(t *testing.T) {
 	c.serveReleases()
 	c.fake("bin/docker", "echo Docker Desktop")
 	c.succeeds("make cluster", "LISTEN=127.0.0.1\nPOD_HOST=host.docker.internal\n")
+}
+
+func TestUserOutsideDockersGroupIsToldToJoinIt(t *testing.T) {
+	c := newCheckout(t)
+	c.fake("bin/docker", "echo permission denied while trying to connect >&2; exit 1")
+	const advice = "sudo usermod -aG docker"
+	c.succeeds("hack/cluster/cluster type", advice)
+	c.fails("make cluster CLUSTER=kind", advice)
+	c.fails(`. hack/lib.sh; install -D <(echo kind) "$CACHE/clusters/$CHECKOUT_ID/type"; make cluster-down`, advice)
+}
+
+func TestKindGetsTheImageThroughAPipe(t *testing.T) {
+	c := newCheckout(t)
+	c.fake("bin/kind", `[ -p "$3" ] && cat "$3" >loaded`)
+	c.write("image.tar", "layers")
+	c.succeeds(". hack/lib.sh; . hack/cluster/kind.sh; KIND=kind do_load image.tar; cat loaded", "layers")
 }

@@ -4,10 +4,16 @@ set -euo pipefail
 
 say() { printf '%s\n' "$*" >&2; }
 die() { say "error: $*" && exit 1; }
-has() { command -v "$1" >/dev/null; }
 is_root() { [ "$(id -u)" = 0 ]; }
 
-[ "$(uname)" = Linux ] || die "demo and tests need Linux. Run them in a virtual machine, or in WSL 2 on Windows."
+# has PROGRAM says whether it is on the PATH. Windows' npm, which WSL puts there, does not count: it refuses packages for Linux.
+has() {
+	local path
+	path=$(command -v "$1") && [[ $1 != npm || ! -e $path.cmd ]]
+}
+
+[ "$(uname)" = Linux ] || die "this command needs Linux. Run it in a virtual machine, or in WSL 2 on Windows." \
+	"To try Relayfleet without Linux, follow the quickstart on a laptop: docs/quickstart.md."
 shopt -s inherit_errexit
 unset CDPATH
 umask 022 # Under root, PostgreSQL runs as another user, who has to enter the cache.
@@ -88,7 +94,11 @@ quietly() {
 	output=$("$@" 2>&1) || { tail -n 15 <<<"$output" >&2 && return 1; }
 }
 
-need_go() { has go || die "Go is missing. Install the version that go.mod names, or a newer one."; }
+need_go() {
+	! has go || return 0
+	[ -z "${SUDO_USER:-}" ] || die 'Go is not on the PATH, which sudo resets. If Go is installed, pass your PATH on, as in: sudo env "PATH=$PATH" make demo'
+	die "Go is missing. Install the version that go.mod names, or a newer one."
+}
 
 # need_disk GIGABYTES fails early if a cache has less free space.
 need_disk() {
@@ -102,6 +112,7 @@ need_disk() {
 }
 
 may_install() { is_root && has apt-get && [ "${INSTALL:-1}" != 0 ]; }
+ask_to_install() { die "system packages are missing. On Debian or Ubuntu: sudo apt-get install --no-install-recommends $*"; }
 
 # apt_get ARGUMENTS... reads the package lists only when it fails without, and waits for the other scripts' calls.
 apt_get() {
@@ -116,32 +127,40 @@ install_packages() {
 		[ "$(dpkg-query -W -f '${db:Status-Status}' "$name" 2>/dev/null)" = installed ] || missing+=("$name")
 	done
 	((${#missing[@]})) || return 0
-	may_install || die "system packages are missing. On Debian: sudo apt-get install --no-install-recommends ${missing[*]}"
+	may_install || ask_to_install "${missing[@]}"
 	install_missing() { apt_get install -y --no-install-recommends "${missing[@]}" || die "apt-get failed. $NETWORK_ADVICE"; }
 	step "install ${missing[*]}" "15 s" install_missing
 }
 
 has pgrep || install_packages procps # end_tree needs it.
 
-# install_service_tools installs what fetches and runs PostgreSQL and Kafka, if allowed.
+# missing_service_tools prints the missing packages among those that fetch and run PostgreSQL and Kafka.
+missing_service_tools() {
+	has micromamba || has npm || echo npm
+	has java || echo default-jre-headless
+	has mvn || echo maven
+}
+
+# install_service_tools installs those packages, if allowed.
 install_service_tools() {
-	local packages=()
-	has micromamba || has npm || packages+=(npm)
-	has java || packages+=(default-jre-headless)
-	has mvn || packages+=(maven)
+	local packages
+	mapfile -t packages < <(missing_service_tools)
 	if may_install; then install_packages "${packages[@]}"; fi
 }
 
-# install_test_programs installs the programs that `make test` runs and hack/fetch does not have, or says how to.
+# install_test_programs installs the programs that `make test` runs and hack/fetch does not have, or prints one command for all of them.
 install_test_programs() {
-	local packages=()
-	install_service_tools
+	local packages
+	mapfile -t packages < <(missing_service_tools)
 	has curl || packages+=(curl)
 	has kcat || packages+=(kcat)
 	has openssl || packages+=(openssl)
 	has psql || packages+=(postgresql-client)
 	has pgbouncer || packages+=(pgbouncer)
-	has chromium || packages+=(chromium fonts-dejavu-core)
+	if ! has chromium; then
+		packages+=(chromium fonts-dejavu-core)
+		say "The tests need Chromium. Ubuntu's is a snap, so where snaps do not run, put a link named chromium to any Chrome on the PATH."
+	fi
 	compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || packages+=(libfaketime)
 	# The guide to restores needs a server with its own pg_dump, which the package from npm lacks.
 	has micromamba || compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || packages+=(postgresql)

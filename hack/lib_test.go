@@ -1,6 +1,11 @@
 package hack
 
-import "testing"
+import (
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // A step that went on after a failed command would turn failed tests into a green run.
 func TestAStepFailsWithItsFirstFailedCommand(t *testing.T) {
@@ -16,4 +21,43 @@ func TestTheDemoRefusesAFullDiskBeforeItBegins(t *testing.T) {
 	c.fake("bin/go", `echo "$HOME/go"`)
 	c.fake("bin/df", "echo 900M")
 	c.fails("make demo", "has 900 MB free and needs 4 GB")
+}
+
+func TestOtherSystemsArePointedToTheQuickstart(t *testing.T) {
+	c := newCheckout(t)
+	c.fake("mac/uname", "echo Darwin")
+	c.fails("PATH=$HOME/mac:$PATH make demo", "docs/quickstart.md")
+}
+
+func TestMissingGoUnderSudoSuggestsKeepingThePath(t *testing.T) {
+	newCheckout(t).fails("SUDO_USER=ada make demo", `sudo env "PATH=$PATH" make demo`)
+}
+
+// newCheckoutWithGo has enough disk space, and a go command that creates the file "compiled" and
+// fails if it is given any work.
+func newCheckoutWithGo(t *testing.T) checkout {
+	t.Helper()
+	c := newCheckout(t)
+	c.fake("bin/go", `[ "$1" = env ] || { touch "$HOME/compiled"; exit 1; }; echo "$HOME/go"`)
+	c.fake("bin/df", "echo 90000M")
+	return c
+}
+
+func TestMissingPackagesAreNamedInOneCommandBeforeCompiling(t *testing.T) {
+	c := newCheckoutWithGo(t)
+	c.fake("bin/docker", "exit 0")
+	require.NoError(t, os.Remove(c.path("bin/curl")))
+	const install = "sudo apt-get install --no-install-recommends "
+	c.fails("make test", install+"npm default-jre-headless maven curl kcat openssl postgresql-client")
+	c.fails("make demo", install+"curl npm\n")
+	require.NoFileExists(t, c.path("compiled"))
+}
+
+func TestNPMOfWindowsCountsAsMissing(t *testing.T) {
+	c := newCheckoutWithGo(t)
+	c.fake("bin/npm", "exit 1")
+	c.fails("make demo", "download Go modules")
+	c.write("bin/npm.cmd", "")
+	c.fails("make demo", "Node.js for Linux")
+	c.fails("make test", "--no-install-recommends npm ")
 }

@@ -4,10 +4,7 @@ NAME=relayfleet-$CHECKOUT_ID
 NODE=$NAME-control-plane
 USUAL_START="40 s, plus the node image's download"
 
-check() {
-	docker_answers || die "a kind cluster needs Docker, and its engine does not answer 'docker info'. Start Docker; the demo also runs with CLUSTER=none."
-	! docker_is_rootless || die "pods of a rootless Docker engine cannot reach the database on this machine. Use another engine, or CLUSTER=none."
-}
+check() { docker_is_usable || die "a kind cluster needs Docker. $(docker_advice) The demo also runs with CLUSTER=none."; }
 
 fetch() {
 	local folders
@@ -45,7 +42,12 @@ describe() {
 
 remove() { ! docker inspect "$NODE" &>/dev/null || quietly docker rm -fv "$NODE"; }
 
-do_load() { quietly "$KIND" load image-archive "${1:?name an archive}" --name "$NAME"; }
+# kind hands the open archive to Docker, which as a snap can read a pipe, but no file in the cache.
+do_load() {
+	local archive=${1:?name an archive}
+	quietly "$KIND" load image-archive /dev/stdin --name "$NAME" < <(cat "$archive")
+}
+
 do_kill() { docker exec "$NODE" ctr --namespace k8s.io tasks kill --signal SIGKILL "${1:?name a container}"; }
 
 do_logs() {
