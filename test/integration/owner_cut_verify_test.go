@@ -201,9 +201,8 @@ func TestOwnerOfASlowBrokerKeepsItsShards(t *testing.T) {
 	}
 }
 
-// The test is not parallel, because starting brokers would delay the takeovers that the others
-// time.
 func TestOwnerKeepsItsShardsUnderAQuotaAndARollingRestart(t *testing.T) {
+	t.Parallel()
 	cluster := kafka.StartForTest(t, kafka.Options{Count: 3})
 	f := newQueueFleet(t)
 	f.deliveringExactlyOnce()
