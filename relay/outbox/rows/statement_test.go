@@ -25,20 +25,29 @@ var rewrite = flag.Bool("rewrite", false, "write the golden files instead of com
 
 var oddTable = outbox.Table{Schema: `Shop "1"`, Name: `out; DROP TABLE "box"`}
 
-func TestStatementsMatchGoldenFiles(t *testing.T) {
+func TestPostgreSQLAcceptsTheStatementsOfEveryPreset(t *testing.T) {
 	t.Parallel()
 	for preset, name := range presets {
 		t.Run(preset, func(t *testing.T) {
-			compareStatements(t, strings.ToLower(preset)+".sql", database.NewPreset(t, preset, outbox.Table{Schema: "public", Name: name}), sqlstore.Order{})
+			prepareStatements(t, database.NewPreset(t, preset, outbox.Table{Schema: "public", Name: name}), sqlstore.Order{})
+		})
+	}
+	t.Run("a table with an odd name", func(t *testing.T) { prepareStatements(t, database.NewNamed(t, oddTable), sqlstore.Order{}) })
+}
+
+func TestStatementsMatchGoldenFiles(t *testing.T) {
+	t.Parallel()
+	// The statements of the other presets are near copies of these.
+	for _, preset := range []string{"Relayfleet", "Token"} {
+		t.Run(preset, func(t *testing.T) {
+			d := database.NewPreset(t, preset, outbox.Table{Schema: "public", Name: presets[preset]})
+			compareStatements(t, strings.ToLower(preset)+".sql", d, sqlstore.Order{})
 		})
 	}
 	t.Run("a partitioned table", func(t *testing.T) {
 		d := openPartitionedOrdered(t, orders["halting"])
 		compareStatements(t, "partitioned.sql", d.Database, sqlstore.Order{})
 		compareStatements(t, "partitioned_halting.sql", d.Database, d.order)
-	})
-	t.Run("a table with an odd name", func(t *testing.T) {
-		compareStatements(t, "odd_name.sql", database.NewNamed(t, oddTable), sqlstore.Order{})
 	})
 	plain := outbox.Table{Schema: "public", Name: "outbox"}
 	// The file of an order has only the statements that differ from those in relayfleet.sql.
@@ -52,7 +61,8 @@ var orders = map[string]sqlstore.Order{
 	"halting": {ByKey: true, Halt: true}, "skipping": {ByKey: true}, "priority": {ByPriority: true, OldestPercent: 10},
 }
 
-func compareStatements(t *testing.T, file string, d database.Database, o sqlstore.Order) {
+// prepareStatements has PostgreSQL prepare every statement, and returns them with their indexes.
+func prepareStatements(t *testing.T, d database.Database, o sqlstore.Order) string {
 	t.Helper()
 	statements := rows.OrderedStatements(d.Table, d.Mapping, shape(t, d), 25, o)
 	if o != (sqlstore.Order{}) {
@@ -63,7 +73,7 @@ func compareStatements(t *testing.T, file string, d database.Database, o sqlstor
 	for _, name := range slices.Sorted(maps.Keys(statements)) {
 		text.WriteString(statements[name].SQL + "\n\n")
 		sql, _ := numbered(t, statements[name].SQL, nil)
-		_, err := d.Owner.Prepare(t.Context(), file+name, sql)
+		_, err := d.Owner.Prepare(t.Context(), "", sql)
 		require.NoError(t, err, name)
 	}
 	text.WriteString("-- indexes\n")
@@ -73,14 +83,19 @@ func compareStatements(t *testing.T, file string, d database.Database, o sqlstor
 	for _, index := range rows.OrderIndexes(d.Table, d.Mapping, o) {
 		text.WriteString(index.Create + "\n")
 	}
-	golden := filepath.Join("testdata", file)
+	require.NotContains(t, text.String(), "pg_catalog")
+	return text.String()
+}
+
+func compareStatements(t *testing.T, file string, d database.Database, o sqlstore.Order) {
+	t.Helper()
+	text, golden := prepareStatements(t, d, o), filepath.Join("testdata", file)
 	if *rewrite {
-		require.NoError(t, os.WriteFile(golden, []byte(text.String()), 0o600))
+		require.NoError(t, os.WriteFile(golden, []byte(text), 0o600))
 	}
 	want, err := os.ReadFile(golden)
 	require.NoError(t, err)
-	require.Equal(t, string(want), text.String())
-	require.NotContains(t, text.String(), "pg_catalog")
+	require.Equal(t, string(want), text)
 }
 
 func TestEveryFileIsListedAndValid(t *testing.T) {
