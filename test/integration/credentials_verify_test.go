@@ -10,31 +10,33 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/volume"
 )
 
 // Without the Secret, the relay keeps using its last credentials, also for new connections.
 func TestRelaySurvivesDeletedAndRecreatedSecret(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t)
-	f.consume()
-	r := f.start()
-	r.awaitRunning()
-	stop := f.produceSteadily(100)
-	require.NoError(t, volume.Remove(f.Dir))
-	r.awaitLog("read connection URI")
-	f.endSessions()
-	r.awaitPublishing()
+	runParallelWith(t, bothWays, func(t *testing.T, preset settings.Preset) {
+		f := newFleetOf(t, sharedDatabase(t), preset).keepingRows()
+		f.consume()
+		r := f.start()
+		r.awaitRunning()
+		stop := f.produceSteadily(100)
+		require.NoError(t, volume.Remove(f.Dir))
+		r.awaitLog("read connection URI")
+		f.endSessions()
+		r.awaitPublishing()
 
-	const again = "made-again"
-	f.secrets = append(f.secrets, again)
-	f.exec("ALTER ROLE " + f.Role + " PASSWORD '" + again + "'")
-	before := f.sessions()
-	f.write("ca.crt", read(t, database.CAFile()))
-	f.write("uri", f.rotatedURI(again))
-	f.awaitOtherSessions(before)
-	r.awaitPublishing()
-	stop()
-	require.Empty(t, f.requireDelivered().Duplicates)
-	require.Equal(t, report.Running, r.report().State)
+		const again = "made-again"
+		f.secrets = append(f.secrets, again)
+		f.exec("ALTER ROLE " + f.Role + " PASSWORD '" + again + "'")
+		before := f.sessions()
+		f.write("ca.crt", read(t, database.CAFile()))
+		f.write("uri", f.rotatedURI(again))
+		f.awaitOtherSessions(before)
+		r.awaitPublishing()
+		stop()
+		require.Empty(t, f.requireDelivered().Duplicates)
+		require.Equal(t, report.Running, r.report().State)
+	})
 }

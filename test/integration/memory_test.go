@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/load"
 )
@@ -13,20 +14,21 @@ const mebibyte = 1 << 20
 
 // Without the byte budget, one batch of such rows could be 1 GiB.
 func TestPayloadsInMemoryAreBoundedHoweverLargeTheBatch(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t)
-	require.NoError(t, broker.Admin().ConfigureTopic(f.Name, map[string]string{"max.message.bytes": "2000000"}))
-	f.Settings.BatchSize, f.Settings.MaxBytesInFlight = 1000, 16*mebibyte
-	f.memory = memoryFor(f.Settings.MaxBytesInFlight)
-	producer := load.NewProducer(f.Tables, load.Plan{})
-	for range effort.Pick(150, 300) { // Both are more than the limit.
-		require.NoError(t, producer.Commit(t.Context(), load.NewEvent("large", mebibyte)))
-	}
-	f.produce(3000)
-	f.consume()
-	r := f.start()
-	f.requireDelivered()
-	r.requireWithinMemory()
+	runParallelWith(t, bothWays, func(t *testing.T, preset settings.Preset) {
+		f := newFleetOf(t, sharedDatabase(t), preset)
+		require.NoError(t, broker.Admin().ConfigureTopic(f.Name, map[string]string{"max.message.bytes": "2000000"}))
+		f.Settings.BatchSize, f.Settings.MaxBytesInFlight = 1000, 16*mebibyte
+		f.memory = memoryFor(f.Settings.MaxBytesInFlight)
+		producer := load.NewProducer(f.Tables, load.Plan{})
+		for range effort.Pick(150, 300) { // Both are more than the limit.
+			require.NoError(t, producer.Commit(t.Context(), load.NewEvent("large", mebibyte)))
+		}
+		f.produce(3000)
+		f.consume()
+		r := f.start()
+		f.requireDelivered()
+		r.requireWithinMemory()
+	})
 }
 
 // memoryFor returns the memory limit that the documentation of maxBytesInFlight recommends.
