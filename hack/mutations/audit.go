@@ -18,7 +18,7 @@ var auditMutations = []mutation{
 	},
 	{
 		"a probe that overlooks the published rows that a trigger keeps",
-		overlay.Change{File: shards + "/audit.go", Old: `snapshot.OldestRows = kept`},
+		overlay.Change{File: shards + "/audit.go", Old: `slices.Concat(kept, heads)`, New: `slices.Concat(heads)`},
 		test{shards, "TestOwnerAndOtherRelaysSeeAPublishedRowThatATriggerKeeps"},
 	},
 	{
@@ -28,13 +28,13 @@ var auditMutations = []mutation{
 	},
 	{
 		"a probe that looks up the key of each row behind a settle in flight",
-		overlay.Change{File: shards + "/sql/audit_heads.sql", Old: `CASE WHEN f.is_locked THEN (`, New: `CASE WHEN f.is_locked THEN (
+		overlay.Change{File: shards + "/sql/audit_heads.sql", Old: `SELECT s.shard, head.number,`, New: `SELECT s.shard, CASE WHEN f.is_locked THEN COALESCE((
 			SELECT this.number FROM {{.Table}} AS o, LATERAL (SELECT o.{{.Order}}::int8 AS number, {{.KeyHash}} AS key_hash) AS this
 			WHERE {{template "isQueued" .}} AND {{.Shard}} = s.shard AND o.{{.Order}} >= f.number AND NOT {{template "isLocked" .}}
 			  AND NOT EXISTS (
 			      SELECT FROM {{.Table}} AS o WHERE {{template "isQueued" .}} AND {{.KeyHash}} = this.key_hash
 			        AND {{.Shard}} = s.shard AND o.{{.Order}} >= f.number AND o.{{.Order}} < this.number OFFSET 0)
-			ORDER BY o.{{.Order}} LIMIT 1) WHEN false THEN (`},
+			ORDER BY o.{{.Order}} LIMIT 1), head.number) ELSE head.number END AS number,`},
 		test{"test/cost", "TestDrainKeepsItsBudgets/shards at least once"},
 	},
 	{

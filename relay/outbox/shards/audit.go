@@ -2,6 +2,7 @@ package shards
 
 import (
 	"context"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -26,26 +27,18 @@ func (s *Store) NewProbe() event.Probe {
 	return p.look
 }
 
-// shardHeads is a row of audit_heads.sql.
-type shardHeads struct {
-	Shard         int64
-	Queued, Retry *int64
-	Due           *string
-}
-
 func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 	err := p.store.watch(p.store.awaitFirstClaims(ctx), func(session *session) error { return p.updatePositions(ctx, session) })
 	if err != nil {
 		return event.QueueSnapshot{}, p.store.HandleError("probe the table", err)
 	}
 	session := p.store.watchingSession()
-	var found []shardHeads
-	var kept []event.OldestRow
+	var heads, kept []event.OldestRow
 	snapshot, err := p.prober.Look(ctx, func(tx *pgx.Batch, stmts *sqlstore.Statements, _ bool) {
 		args, stmt := tableArgs(session.viewAndSkip()), stmts.Get("audit_heads")
 		args["max_passed"] = maxPendingRemoval + 1
 		tx.Queue(stmt.SQL, stmt.Args(args)...).Query(func(result pgx.Rows) (err error) {
-			found, err = pgx.CollectRows(result, pgx.RowToStructByName[shardHeads])
+			heads, err = pgx.CollectRows(result, pgx.RowToStructByName[event.OldestRow])
 			return err
 		})
 		queueKeptRows(tx, stmts, session, &kept)
@@ -56,20 +49,7 @@ func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 	if !snapshot.HasOldestRows {
 		return snapshot, err
 	}
-	snapshot.OldestRows = kept
-	for _, s := range found {
-		if s.Queued != nil {
-			snapshot.OldestRows = append(snapshot.OldestRows, event.OldestRow{Shard: s.Shard, Number: *s.Queued})
-		}
-		if s.Retry != nil && s.Due != nil {
-			snapshot.OldestRows = append(snapshot.OldestRows, event.OldestRow{
-				Shard:   s.Shard,
-				IsRetry: true,
-				Number:  *s.Retry,
-				Version: *s.Due,
-			})
-		}
-	}
+	snapshot.OldestRows = slices.Concat(kept, heads)
 	return snapshot, nil
 }
 
@@ -88,12 +68,12 @@ func queueKeptRows(tx *pgx.Batch, stmts *sqlstore.Statements, session *session, 
 	if len(firsts) == 0 {
 		return
 	}
-	var shards, numbers []int64
+	var shards, keys, numbers []int64
 	for key, number := range firsts {
-		shards, numbers = append(shards, shardOf(key)), append(numbers, number)
+		shards, keys, numbers = append(shards, shardOf(key)), append(keys, key), append(numbers, number)
 	}
-	stmt := stmts.Get("audit_pending")
-	tx.Queue(stmt.SQL, stmt.Args(pgx.NamedArgs{"shards": shards, "numbers": numbers})...).Query(func(result pgx.Rows) (err error) {
+	args, stmt := pgx.NamedArgs{"shards": shards, "keys": keys, "numbers": numbers}, stmts.Get("audit_pending")
+	tx.Queue(stmt.SQL, stmt.Args(args)...).Query(func(result pgx.Rows) (err error) {
 		*kept, err = pgx.CollectRows(result, pgx.RowToStructByNameLax[event.OldestRow])
 		return err
 	})

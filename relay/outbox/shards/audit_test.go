@@ -78,6 +78,54 @@ func TestProbePassesTheRowsThatStayBehindALockedOne(t *testing.T) {
 	require.Len(t, look(t, probe).OldestRows, 1, "another key of the shard")
 }
 
+// makeDue turns events into retries that are due.
+func (q *queue) makeDue(names string) {
+	q.Exec(`UPDATE outbox SET attempts = 1, next_attempt_at = now()
+		WHERE convert_from(payload, 'UTF8') = ANY (string_to_array($1, ' '))`, names)
+}
+
+func TestOwnerAndOtherRelaysPassALockedRetryAndItsKey(t *testing.T) {
+	t.Parallel()
+	for _, retries := range []string{"a1", "a2", "a1 a2"} {
+		t.Run(retries, func(t *testing.T) {
+			q := newQueue(t)
+			q.Insert("a1 a2")
+			q.makeDue(retries)
+			q.Lock("a1")
+			r := q.relay()
+			r.Await("a1 a2")
+			q.Insert("a3")
+			r.Await("a3")
+			require.Equal(t, "a1 a2 a3", q.Unsent())
+			probes := []event.Probe{r.store.NewProbe(), q.relay().store.NewProbe()}
+			for _, probe := range probes {
+				snapshot := look(t, probe)
+				require.True(t, snapshot.HasOldestRows)
+				require.Empty(t, snapshot.OldestRows)
+			}
+			q.insertNeighbour("n1")
+			q.makeDue("n1")
+			for _, probe := range probes {
+				seen := look(t, probe).OldestRows
+				require.Len(t, seen, 1, "another key of the shard")
+				require.True(t, seen[0].IsRetry)
+			}
+		})
+	}
+}
+
+func TestOwnerAndOtherRelaysSeeARetryThatATriggerKeeps(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	q.Insert("a1")
+	q.makeDue("a1")
+	q.keepRow("a1")
+	r := q.relay()
+	r.Await("a1")
+	require.Len(t, look(t, r.store.NewProbe()).OldestRows, 1)
+	require.Len(t, look(t, q.relay().store.NewProbe()).OldestRows, 1)
+}
+
 func TestOwnerAndOtherRelaysSeeAPublishedRowThatATriggerKeeps(t *testing.T) {
 	t.Parallel()
 	q := newQueue(t)

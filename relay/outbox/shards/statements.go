@@ -142,7 +142,7 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("backlog_begin", true), use("backlog", true, "shards", "due", "failed", "delayed", "halted"), use("backlog_capacity", true),
 		use("backlog_blockers", c.Order.ByKey && c.Order.Halt, "due", "halted", "failed", "delayed"),
 		use("backlog_estimate", true), use("backlog_recount", true, "shards", "due", "delayed"),
-		use("audit_heads", true, "shards", "due"), use("audit_pending", true, "shards"), use("audit_access", true),
+		use("audit_heads", true, "shards", "due"), use("audit_pending", true, "shards", "delayed"), use("audit_access", true),
 		use("peek", hasPosition),
 		use("sequence_source", c.Order.ByKey), use("sequence_position", hasPosition),
 		use("sequence_behind", hasPosition, "shards", "delayed", "halted"),
