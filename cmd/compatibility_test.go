@@ -22,6 +22,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 var pinNames = flag.Bool("pin-names", false, "add this build's public names to testdata/names.txt")
@@ -168,7 +169,7 @@ func sqlObjects(t *testing.T) (names []string) {
 		mapping, _ := settings.LookupPreset(preset)
 		use := schema.Use{Order: sqlstore.Order{ByKey: true, Halt: true, ByPriority: mapping.Priority != ""}, Retention: &sqlstore.Retention{}}
 		use.ExactlyOnce = mapping.ByShard()
-		ddl, err := schema.Print(preset, outbox.Table{Schema: "public", Name: "outbox"}, "relay", use)
+		ddl, err := tablesql.Print(preset, outbox.Table{Schema: "public", Name: "outbox"}, "relay", use)
 		require.NoError(t, err)
 		names = append(names, captures("index "+preset+" ", `CREATE INDEX "(\w+)"`, ddl)...)
 		names = append(names, captures("trigger "+preset+" ", `TRIGGER "?(\w+)"? AFTER`, ddl)...)

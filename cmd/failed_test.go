@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
@@ -27,7 +28,7 @@ func failedEvents(t *testing.T) (config string, conn *pgx.Conn) {
 	conn, err := server.Connect(t.Context(), "postgres")
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close(t.Context()) })
-	table, err := schema.Print("Relayfleet", outbox.Table{Schema: "public", Name: "outbox"}, "relay", schema.Use{})
+	table, err := tablesql.Print("Relayfleet", outbox.Table{Schema: "public", Name: "outbox"}, "relay", schema.Use{})
 	require.NoError(t, err)
 	_, err = conn.Exec(t.Context(), table+`INSERT INTO outbox (event_id, key, payload, status, attempts, failed_at, sent_at, last_error, headers)
 		SELECT ('00000000-0000-4000-8000-00000000000' || n)::uuid, 'key ' || n, convert_to('secret ' || n, 'UTF8'), CASE WHEN n < 4 THEN 'FAILED' ELSE 'SENT' END, 10,

@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/test/kit/declared"
 )
 
 var rewritePage = flag.Bool("rewrite", false, "write the page of conditions instead of comparing with it")
@@ -101,7 +102,7 @@ func TestEveryCodeHasARemedyAndAdvice(t *testing.T) {
 func TestCatalogHasEveryLimit(t *testing.T) {
 	t.Parallel()
 	want := []string{conditions.ReasonWithinLimits}
-	for _, limit := range scaling.Limits() {
+	for _, limit := range declared.Constants[scaling.Limit](t, "../scaling") {
 		want = append(want, string(limit))
 	}
 	require.ElementsMatch(t, want, reasonsOf(v1alpha1.ConditionScalingLimited))
@@ -110,11 +111,10 @@ func TestCatalogHasEveryLimit(t *testing.T) {
 func TestScalingGuideListsEveryReason(t *testing.T) {
 	t.Parallel()
 	text := string(must(os.ReadFile("../../docs/guides/scaling.md")))
-	require.NotEmpty(t, scaling.Reasons())
-	for _, reason := range scaling.Reasons() {
+	for _, reason := range declared.Constants[scaling.Reason](t, "../scaling") {
 		require.Contains(t, text, "| "+string(reason)+" |")
 	}
-	for _, limit := range scaling.Limits() {
+	for _, limit := range declared.Constants[scaling.Limit](t, "../scaling") {
 		require.Contains(t, text, "| "+string(limit)+" |")
 	}
 }

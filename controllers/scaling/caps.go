@@ -6,7 +6,7 @@ import (
 )
 
 // LimitOperator is the administrator's limit on the size of any fleet.
-var LimitOperator = declareLimit("OperatorLimit")
+const LimitOperator Limit = "OperatorLimit"
 
 // Caps are the limits that override every decision, also mode Manual and minReplicas.
 type Caps struct {
@@ -108,7 +108,7 @@ func (c Caps) uncapped(d Decision) int32 {
 }
 
 // LimitShards caps the size at the number of shards, because only one relay works on a shard.
-var LimitShards = declareLimit("Shards")
+const LimitShards Limit = "Shards"
 
 // WithShards returns the policy for a fleet that claims by shard.
 func (p Policy) WithShards(shards int32) Policy {

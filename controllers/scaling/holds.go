@@ -189,13 +189,13 @@ func effectUnknown(in input) (verdict, bool) {
 }
 
 // The limit and the reasons of a fleet that waits for its table.
-var (
+const (
 	// LimitTableOwner: another fleet owns the table, so only a standby relay runs.
-	LimitTableOwner = declareLimit("TableOwner")
+	LimitTableOwner Limit = "TableOwner"
 	// TableOwnedBy: another fleet owns the table.
-	TableOwnedBy = declareReason("TableOwnedBy")
+	TableOwnedBy Reason = "TableOwnedBy"
 	// RelaysOfBefore: all relays wait for relays of the previous configuration to stop.
-	RelaysOfBefore = declareReason("RelaysOfBefore")
+	RelaysOfBefore Reason = "RelaysOfBefore"
 )
 
 // standby is the decision while another fleet owns the table. One relay runs, ready to take over.

@@ -6,15 +6,15 @@ import "fmt"
 type Limit string
 
 // These limits can override the size that the load calls for.
-var (
+const (
 	// LimitKeys is the number of active keys.
-	LimitKeys = declareLimit("KeyParallelism")
+	LimitKeys Limit = "KeyParallelism"
 	// LimitConnections is the policy's MaxConnections.
-	LimitConnections = declareLimit("MaxDatabaseConnections")
+	LimitConnections Limit = "MaxDatabaseConnections"
 	// LimitMax is the policy's MaxReplicas.
-	LimitMax = declareLimit("MaxReplicas")
+	LimitMax Limit = "MaxReplicas"
 	// LimitMin is the policy's MinReplicas.
-	LimitMin = declareLimit("MinReplicas")
+	LimitMin Limit = "MinReplicas"
 )
 
 // relayConnections is how many connections to the database a relay needs at most.

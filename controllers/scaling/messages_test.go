@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/test/kit/declared"
 )
 
 var (
@@ -118,10 +120,10 @@ func TestMessagesStateWhatHappens(t *testing.T) {
 			require.Equal(t, timeOfDay.ReplaceAllString(d.Message, ""), timeOfDay.ReplaceAllString(later.Message, ""), about)
 		}
 	}
-	for _, reason := range Reasons() {
+	for _, reason := range declared.Constants[Reason](t, ".") {
 		require.Contains(t, reasons, reason)
 	}
-	for _, limit := range Limits() {
+	for _, limit := range declared.Constants[Limit](t, ".") {
 		require.Contains(t, limits, limit)
 	}
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/replay"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 func TestMain(m *testing.M) { database.Main(m) }
@@ -181,7 +181,7 @@ func TestARunWaitsForTheAuditTable(t *testing.T) {
 	require.ErrorContains(t, <-recordRetry, "relayfleet schema apply")
 	require.Equal(t, problem.AuditTableMissing, run.Progress().Waiting.Code)
 	require.Zero(t, database.Query[int64](t, d.Owner, "SELECT count(*) FROM changes"))
-	database.Exec(t, d.Owner, schema.AuditTable(d.Table, d.Mapping)+schema.Grants(d.Table, d.Mapping, d.Role))
+	database.Exec(t, d.Owner, tablesql.AuditTable(d.Table, d.Mapping)+tablesql.Grants(d.Table, d.Mapping, d.Role))
 	runs.Wait()
 	require.EqualValues(t, 3, *run.Progress().Replayed)
 	require.Nil(t, run.Progress().Waiting)

@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // ownerChecker connects as the table's owner.
@@ -118,7 +119,7 @@ func TestApplyToAPartitionedTable(t *testing.T) {
 
 func testApplyToPartitions(t *testing.T, use schema.Use) {
 	d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
-	ddl, err := schema.DDL("Relayfleet", d.Table)
+	ddl, err := tablesql.Essentials("Relayfleet", d.Table)
 	require.NoError(t, err)
 	ddl, _, _ = strings.Cut(ddl, "ALTER TABLE")
 	ddl = strings.Replace(ddl, "IDENTITY PRIMARY KEY", "IDENTITY", 1)

@@ -10,13 +10,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 func TestDefaultGrantsNameRolesOtherThanTheApplication(t *testing.T) {
 	t.Parallel()
 	d := database.NewEmpty(t, publicOutbox)
 	d.Mapping = settings.PresetQueue.Mapping()
-	ddl, err := schema.Print("Queue", d.Table, d.Role, schema.Use{})
+	ddl, err := tablesql.Print("Queue", d.Table, d.Role, schema.Use{})
 	require.NoError(t, err)
 	execAsSuperuser(t, d, `CREATE ROLE anon; CREATE ROLE authenticator LOGIN NOINHERIT IN ROLE anon; GRANT anon TO shop;
 		CREATE ROLE %role_app LOGIN; CREATE ROLE %role_reports LOGIN; CREATE ROLE %role_outsider;

@@ -7,13 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 var presets = []string{"Relayfleet", "Lab", "StatusCodes", "Token", "Debezium"}
@@ -31,7 +31,7 @@ func TestThePresetsHaveNoFindings(t *testing.T) {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewPreset(t, preset, outbox.Table{Schema: "shop", Name: "outbox"})
 			use := schema.Use{Retention: &sqlstore.Retention{}}
-			database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, *use.Retention).Create)
+			database.Exec(t, d.Owner, tablesql.RetentionIndex(d.Table, d.Mapping, *use.Retention).Create)
 			database.Exec(t, d.Owner, "GRANT DELETE ON TABLE shop.outbox TO "+d.Role)
 			report := checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, use))
 			require.Empty(t, report.Findings)
@@ -50,7 +50,7 @@ func TestOrderedTablesHaveNoFindings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := database.New(t)
 			database.Exec(t, d.Owner, "GRANT SELECT ON outbox_id_seq TO "+d.Role)
-			for _, index := range rows.OrderIndexes(d.Table, d.Mapping, order) {
+			for _, index := range tablesql.OrderIndexes(d.Table, d.Mapping, order) {
 				database.Exec(t, d.Owner, index.Create)
 			}
 			require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, schema.Use{Order: order})).Findings)
@@ -195,7 +195,7 @@ var findingCases = []findingCase{
 		setup: "ALTER TABLE outbox SET (autovacuum_enabled = false)", fix: "ALTER TABLE outbox RESET (autovacuum_enabled)",
 	}, {
 		name: "no table for replays", code: problem.AuditTableMissing, severity: schema.Warning, setup: "DROP TABLE relayfleet_replay",
-		fix: schema.AuditTable(outbox.Table{Schema: "public"}, settings.PresetRelayfleet.Mapping()) + "GRANT SELECT, INSERT ON relayfleet_replay TO %role", message: "there is no table",
+		fix: tablesql.AuditTable(outbox.Table{Schema: "public"}, settings.PresetRelayfleet.Mapping()) + "GRANT SELECT, INSERT ON relayfleet_replay TO %role", message: "there is no table",
 	}, {
 		name: "a table for replays that is not granted", code: problem.AuditTableMissing, severity: schema.Warning,
 		setup: "REVOKE INSERT ON relayfleet_replay FROM %role", message: "may not use",

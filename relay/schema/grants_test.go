@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // grantedPrivileges lists the role's privileges in the syntax of GRANT and REVOKE.
@@ -44,7 +45,7 @@ func TestEachMissingGrantIsReported(t *testing.T) {
 			d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
 			mapping, _ := settings.LookupPreset(preset)
 			use := schema.Use{Order: sqlstore.Order{ByKey: mapping.ByShard()}, Retention: &sqlstore.Retention{Window: time.Hour}, ProtectsDestination: true}
-			printed, err := schema.Print(preset, d.Table, d.Role, use)
+			printed, err := tablesql.Print(preset, d.Table, d.Role, use)
 			require.NoError(t, err)
 			database.Exec(t, d.Owner, printed)
 			check := func() (schema.Report, error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 const (
@@ -153,7 +154,7 @@ func TestPrintedOrderedTablesHaveNoFindings(t *testing.T) {
 		d := database.NewEmpty(t, outbox.Table{Schema: "Shop", Name: name})
 		d.Mapping, _ = settings.LookupPreset(preset)
 		use := schema.Use{Order: sqlstore.Order{ByKey: true, Halt: true}}
-		ddl, err := schema.Print(preset, d.Table, d.Role, use)
+		ddl, err := tablesql.Print(preset, d.Table, d.Role, use)
 		require.NoError(t, err)
 		database.Exec(t, d.Owner, ddl)
 		require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings)

@@ -120,11 +120,6 @@ func Codes(findings []Finding, severity Severity) []problem.Code {
 	return codes
 }
 
-// Print returns a preset's DDL with the indexes and grants for the given use.
-func Print(preset string, table outbox.Table, role string, use Use) (string, error) {
-	return Changes{Role: role}.Print(preset, table, use)
-}
-
 // PrintOutbox returns what Apply creates for the mapping in an empty database. It fails if Apply
 // would not create the table.
 func PrintOutbox(table outbox.Table, m outbox.Mapping, use Use, changes Changes) (string, error) {
@@ -133,26 +128,6 @@ func PrintOutbox(table outbox.Table, m outbox.Mapping, use Use, changes Changes)
 		return "", errors.New(rules.WhyNotCreated(o))
 	}
 	return changes.PrintOutbox(o)
-}
-
-// DDL returns a preset's table with its indexes, autovacuum settings, wake-up trigger and audit
-// table. It fails for an unknown preset.
-func DDL(preset string, table outbox.Table) (string, error) {
-	return Changes{}.Preset(preset, table, Use{})
-}
-
-// AuditTable returns the DDL of the audit table of replays, or "" if the mapping has no FAILED
-// status.
-func AuditTable(table outbox.Table, m outbox.Mapping) string {
-	if !m.RecordsFailed() {
-		return ""
-	}
-	return ddl.OwnTable(sqlstore.AuditTable(table))
-}
-
-// Grants returns the minimal GRANT statements for a relay's role.
-func Grants(table outbox.Table, m outbox.Mapping, role string) string {
-	return ddl.Grants(facts.Outbox{Table: table, Mapping: m}, role, sqlstore.Layout{})
 }
 
 // Grants returns the GRANT statements for a relay's role with the checker's settings. It assumes

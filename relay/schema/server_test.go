@@ -20,6 +20,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
@@ -186,7 +187,7 @@ func TestOldSnapshotNamesPreparedTransaction(t *testing.T) {
 	require.NoError(t, err)
 	defer conn.Close(t.Context())
 	table := outbox.Table{Schema: "public", Name: "outbox"}
-	ddl, err := schema.DDL("Relayfleet", table)
+	ddl, err := tablesql.Essentials("Relayfleet", table)
 	require.NoError(t, err)
 	database.Exec(t, conn, ddl)
 	database.Exec(t, conn, "BEGIN; INSERT INTO outbox (event_id) VALUES (gen_random_uuid()); PREPARE TRANSACTION 'lost and found'")

@@ -11,13 +11,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 func TestMissingStandbyBlocksOnlyRelaysThatWaitForIt(t *testing.T) {
 	t.Parallel()
 	d := database.NewEmptyOn(t, database.StartServer(t), publicOutbox)
 	d.Mapping = settings.PresetQueue.Mapping()
-	ddl, err := schema.Print("Queue", d.Table, d.Role, exactlyOnce)
+	ddl, err := tablesql.Print("Queue", d.Table, d.Role, exactlyOnce)
 	require.NoError(t, err)
 	database.Exec(t, d.Owner, ddl+"CREATE TABLE log (); GRANT INSERT ON log TO PUBLIC")
 	db := d.Open(t)

@@ -8,6 +8,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // truncatedTables names the tables that VACUUM may truncate, or whose TOAST tables it may.
@@ -24,7 +25,7 @@ func TestNewTablesAreNotTruncated(t *testing.T) {
 	for _, preset := range append([]string{"Queue"}, presets...) {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
-			ddl, err := schema.Print(preset, d.Table, "", schema.Use{ExactlyOnce: preset == "Queue"})
+			ddl, err := tablesql.Print(preset, d.Table, "", schema.Use{ExactlyOnce: preset == "Queue"})
 			require.NoError(t, err)
 			database.Exec(t, d.Owner, ddl)
 			require.Empty(t, truncatedTables(t, d))

@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
@@ -54,7 +55,7 @@ func newWakeDatabase(t *testing.T, server *pgserver.Server) wakeDatabase {
 	t.Helper()
 	d := wakeDatabase{Database: database.NewEmptyOn(t, server, outbox.Table{Schema: "public", Name: "outbox"})}
 	d.Mapping, d.appRole = settings.PresetQueue.Mapping(), "app_"+d.Name
-	ddl, err := schema.Print("Queue", d.Table, d.Role, schema.Use{})
+	ddl, err := tablesql.Print("Queue", d.Table, d.Role, schema.Use{})
 	require.NoError(t, err)
 	require.NoError(t, server.CreateRole(t.Context(), d.appRole))
 	database.Exec(t, d.Owner, ddl+fmt.Sprintf(
@@ -162,7 +163,7 @@ func testTriggerFollowsTable(t *testing.T, d wakeDatabase) {
 	database.Exec(t, d.Owner, "INSERT INTO renamed DEFAULT VALUES")
 	require.Equal(t, 1, w.heard())
 
-	ddl, err := schema.DDL("Queue", d.Table)
+	ddl, err := tablesql.Essentials("Queue", d.Table)
 	require.NoError(t, err)
 	database.Exec(t, d.Owner, ddl+"DROP TABLE outbox;"+ddl) // Nothing of the trigger outlives its table.
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/bench/results"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // The tables differ by microseconds, and the machine's speed by more than that from second to
@@ -28,7 +29,7 @@ type insertTable struct {
 
 func insertTables() ([]insertTable, error) {
 	queue := func(id results.InsertTable) (string, error) {
-		return schema.Print(string(settings.PresetQueue), outbox.Table{Schema: string(id), Name: "outbox"}, relayRole, schema.Use{})
+		return tablesql.Print(string(settings.PresetQueue), outbox.Table{Schema: string(id), Name: "outbox"}, relayRole, schema.Use{})
 	}
 	whole, err := queue(results.QueueTable)
 	if err != nil {

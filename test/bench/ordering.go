@@ -10,6 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // orderingResult is the result for one ordering mode and key distribution.
@@ -112,7 +113,7 @@ func (s *services) fillWithKeys(ctx context.Context, keys keyDistribution, m mod
 	if err := s.createOutbox(ctx); err != nil {
 		return 0, err
 	}
-	for _, index := range rows.OrderIndexes(outboxTable, settings.PresetRelayfleet.Mapping(), m.order) {
+	for _, index := range tablesql.OrderIndexes(outboxTable, settings.PresetRelayfleet.Mapping(), m.order) {
 		if err := s.exec(ctx, index.Create); err != nil {
 			return 0, err
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/relays"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
@@ -29,11 +30,11 @@ const isQueued = "failed_at IS NULL AND next_attempt_at IS NULL"
 
 // createOutbox makes the preset's table with its own indexes.
 func (s *services) createOutbox(ctx context.Context) error {
-	ddl, err := schema.DDL("Relayfleet", outboxTable)
+	ddl, err := tablesql.Essentials("Relayfleet", outboxTable)
 	if err != nil {
 		return err
 	}
-	return s.exec(ctx, ddl, schema.Grants(outboxTable, settings.PresetRelayfleet.Mapping(), relayRole), "GRANT SELECT ON SEQUENCE outbox_id_seq TO "+relayRole)
+	return s.exec(ctx, ddl, tablesql.Grants(outboxTable, settings.PresetRelayfleet.Mapping(), relayRole), "GRANT SELECT ON SEQUENCE outbox_id_seq TO "+relayRole)
 }
 
 // The names of the two ways of claiming.
@@ -97,7 +98,7 @@ func (o *relayProcess) prepare(ctx context.Context, s *services) (int, error) {
 	if !o.mapping.ByShard() {
 		return 0, s.createOutbox(ctx)
 	}
-	ddl, err := schema.Print(string(o.mapping.Preset), o.table, relayRole, schema.Use{ExactlyOnce: o.delivery == settings.ExactlyOnce})
+	ddl, err := tablesql.Print(string(o.mapping.Preset), o.table, relayRole, schema.Use{ExactlyOnce: o.delivery == settings.ExactlyOnce})
 	if err != nil {
 		return 0, err
 	}

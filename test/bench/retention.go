@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
@@ -59,7 +60,7 @@ func (s *services) createAged(ctx context.Context) error {
 	if err := s.createOutbox(ctx); err != nil {
 		return err
 	}
-	index := rows.RetentionIndex(outboxTable, settings.PresetRelayfleet.Mapping(), sqlstore.Retention{}).Create
+	index := tablesql.RetentionIndex(outboxTable, settings.PresetRelayfleet.Mapping(), sqlstore.Retention{}).Create
 	if err := s.exec(ctx, index, "GRANT DELETE ON outbox TO "+relayRole); err != nil {
 		return err
 	}

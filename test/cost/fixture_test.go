@@ -23,6 +23,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
@@ -54,7 +55,7 @@ type fixture struct {
 func newFixture(t *testing.T, server *pgserver.Server, b budget) *fixture {
 	t.Helper()
 	f := newFixtureWithoutTable(t, server, b)
-	ddl, err := schema.Print(string(b.preset), f.Table, f.Role, schema.Use{ExactlyOnce: b.delivery == settings.ExactlyOnce})
+	ddl, err := tablesql.Print(string(b.preset), f.Table, f.Role, schema.Use{ExactlyOnce: b.delivery == settings.ExactlyOnce})
 	require.NoError(t, err)
 	database.Exec(t, f.Owner, ddl)
 	return f

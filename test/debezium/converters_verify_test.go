@@ -19,12 +19,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/apicurio"
 	"github.com/relayfleet/relayfleet/test/kit/connect"
 	"github.com/relayfleet/relayfleet/test/kit/kafka"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/relays"
 	"github.com/relayfleet/relayfleet/test/kit/service"
@@ -175,7 +175,7 @@ func (r *converterRun) createTablesAndTopics() {
 		recording := Recording{Name: table.name, PayloadType: "jsonb"}
 		require.NoError(r.t, recording.CreateTable(r.t.Context(), r.conn))
 		r.exec(fmt.Sprintf("ALTER TABLE %s DROP aggregateid, DROP payload, ADD aggregateid %s, ADD payload %s;", table.name, table.key, table.payload) +
-			schema.Grants(recording.Table(), settings.PresetDebezium.Mapping(), "relay"))
+			tablesql.Grants(recording.Table(), settings.PresetDebezium.Mapping(), "relay"))
 		r.rows += len(table.rows)
 		for _, c := range r.converters {
 			topics = append(topics, c.topic(table))

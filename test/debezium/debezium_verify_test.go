@@ -18,10 +18,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/kafka"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/relays"
 	"github.com/relayfleet/relayfleet/test/kit/service"
@@ -80,7 +80,7 @@ func (r Recording) publishWithRelay(t *testing.T, binary string, server *pgserve
 	defer conn.Close(ctx)
 	require.NoError(t, r.CreateTable(ctx, conn))
 	require.NoError(t, r.Insert(ctx, conn))
-	_, err = conn.Exec(ctx, schema.Grants(r.Table(), settings.PresetDebezium.Mapping(), "relay"))
+	_, err = conn.Exec(ctx, tablesql.Grants(r.Table(), settings.PresetDebezium.Mapping(), "relay"))
 	require.NoError(t, err)
 
 	process, err := relays.Start(relays.Options{Binary: binary, Dir: t.TempDir(), Name: "relay", Settings: r.settings(t, server, cluster)})

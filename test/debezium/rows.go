@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // Recording describes a table and a router configuration.
@@ -69,7 +69,7 @@ var rows = []row{
 
 // CreateTable makes the recording's table, without rows.
 func (r Recording) CreateTable(ctx context.Context, conn *pgx.Conn) error {
-	ddl, err := schema.DDL("Debezium", r.Table())
+	ddl, err := tablesql.Essentials("Debezium", r.Table())
 	if err != nil {
 		return err
 	}

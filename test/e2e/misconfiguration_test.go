@@ -13,11 +13,11 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/secrecy"
 )
 
@@ -149,7 +149,7 @@ func checkOrderingChange(t *testing.T, pool *pgxpool.Pool, checker load.Checker)
 	t.Helper()
 	// The indexes come first, as in the guide. Without them, a claim scans the table for each key.
 	order := sqlstore.Order{ByKey: true, Halt: true}
-	for _, index := range rows.OrderIndexes(checker.Tables.Outbox(), checker.Tables.Preset().Mapping(), order) {
+	for _, index := range tablesql.OrderIndexes(checker.Tables.Outbox(), checker.Tables.Preset().Mapping(), order) {
 		_, err := pool.Exec(t.Context(), index.Create)
 		require.NoError(t, err)
 	}

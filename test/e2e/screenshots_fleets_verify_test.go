@@ -18,6 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
@@ -88,7 +89,7 @@ func startExampleFleet(t *testing.T, namespace, name string) *exampleFleet {
 
 func createQueue(t *testing.T, pool *pgxpool.Pool, role string) {
 	t.Helper()
-	ddl, err := schema.Print("Queue", outbox.Table{Schema: "public", Name: "outbox"}, role, schema.Use{})
+	ddl, err := tablesql.Print("Queue", outbox.Table{Schema: "public", Name: "outbox"}, role, schema.Use{})
 	require.NoError(t, err)
 	_, err = pool.Exec(t.Context(), ddl)
 	require.NoError(t, err)

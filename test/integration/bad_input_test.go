@@ -9,9 +9,9 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 	"github.com/relayfleet/relayfleet/test/kit/volume"
@@ -115,7 +115,9 @@ func badInputs(t *testing.T) []badInput {
 				f.exec("REVOKE ALL ON TABLE outbox FROM " + f.Role)
 				f.exec("REVOKE UPDATE (status, generation, claim_token, attempts, lease_until, next_attempt_at, sent_at, failed_at, last_error) ON TABLE outbox FROM " + f.Role)
 			},
-			fix:      func(f *fleet) { f.exec(schema.Grants(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), f.Role)) },
+			fix: func(f *fleet) {
+				f.exec(tablesql.Grants(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), f.Role))
+			},
 			database: problem.OK, schema: problem.PermissionDenied, broker: problem.OK,
 		}, {
 			input:    "the table refuses a status of the mapping",

@@ -15,6 +15,7 @@ import (
 
 func TestWrongNewPasswordKeepsExistingSessions(t *testing.T) {
 	runParallelWith(t, bothWays, func(t *testing.T, preset settings.Preset) {
+		t.Helper()
 		f := newFleetOf(t, sharedDatabase(t), preset).keepingRows()
 		f.useLongLease()
 		f.consume()
@@ -77,6 +78,7 @@ func (f *fleet) awaitOtherSessions(before []int) {
 
 func TestRotatedPasswordNeedsNoRestart(t *testing.T) {
 	runParallelWith(t, bothWays, func(t *testing.T, preset settings.Preset) {
+		t.Helper()
 		f := newFleetOf(t, sharedDatabase(t), preset).keepingRows()
 		f.consume()
 		r := f.start()
@@ -104,6 +106,7 @@ func TestRotatedPasswordNeedsNoRestart(t *testing.T) {
 
 func TestTimelyPasswordRotationCausesNoLoginFailure(t *testing.T) {
 	runParallelWith(t, bothWays, func(t *testing.T, preset settings.Preset) {
+		t.Helper()
 		f := newFleetOf(t, sharedDatabase(t), preset)
 		f.consume()
 		r := f.start()

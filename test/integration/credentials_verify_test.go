@@ -17,6 +17,7 @@ import (
 // Without the Secret, the relay keeps using its last credentials, also for new connections.
 func TestRelaySurvivesDeletedAndRecreatedSecret(t *testing.T) {
 	runParallelWith(t, bothWays, func(t *testing.T, preset settings.Preset) {
+		t.Helper()
 		f := newFleetOf(t, sharedDatabase(t), preset).keepingRows()
 		f.consume()
 		r := f.start()

@@ -15,6 +15,7 @@ const mebibyte = 1 << 20
 // Without the byte budget, one batch of such rows could be 1 GiB.
 func TestPayloadsInMemoryAreBoundedHoweverLargeTheBatch(t *testing.T) {
 	runParallelWith(t, bothWays, func(t *testing.T, preset settings.Preset) {
+		t.Helper()
 		f := newFleetOf(t, sharedDatabase(t), preset)
 		require.NoError(t, broker.Admin().ConfigureTopic(f.Name, map[string]string{"max.message.bytes": "2000000"}))
 		f.Settings.BatchSize, f.Settings.MaxBytesInFlight = 1000, 16*mebibyte

@@ -14,11 +14,11 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
@@ -39,7 +39,7 @@ func TestPressureOfAMillionFailedRows(t *testing.T) {
 	}
 
 	f.exec("GRANT DELETE ON outbox TO " + f.Role)
-	f.exec(rows.RetentionIndex(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Retention{}).Create)
+	f.exec(tablesql.RetentionIndex(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Retention{}).Create)
 	f.exec("UPDATE outbox SET sent_at = sent_at - interval '1 hour' WHERE status = 'SENT'")
 	f.Settings.Retention = settings.Retention{Policy: settings.RetentionDelete, SentSeconds: 60}
 	f.start()

@@ -275,7 +275,7 @@ func (g *replicatedTable) tables() []outbox.Table {
 	if g.Mapping.Failed == "" { // There is nothing to replay.
 		return []outbox.Table{g.Table}
 	}
-	return []outbox.Table{g.Table, sqlstore.AuditTable(g.Table)}
+	return []outbox.Table{g.Table, sqlstore.OwnSchemas{}.Table(g.Table, sqlstore.AuditTableName)}
 }
 
 func standbyOf(table outbox.Table) string {

@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/authority"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/relays"
 	"github.com/relayfleet/relayfleet/test/kit/service"
@@ -110,7 +110,7 @@ func (s site) withMode(t *testing.T, m mode) *site {
 	require.NoError(t, err)
 	defer conn.Close(ctx)
 	config := s.configure("template").Settings
-	table, err := schema.DDL(string(m.preset), outbox.Table(config.Table))
+	table, err := tablesql.Essentials(string(m.preset), outbox.Table(config.Table))
 	require.NoError(t, err)
 	_, err = conn.Exec(ctx, table)
 	require.NoError(t, err)

@@ -17,9 +17,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/postgres"
-	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
@@ -66,7 +66,7 @@ func TestDatabaseClockOffsetAndSteps(t *testing.T) {
 	conn, err := c.server.Connect(t.Context(), "postgres")
 	require.NoError(t, err)
 	defer conn.Close(t.Context())
-	ddl, err := schema.DDL("Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
+	ddl, err := tablesql.Essentials("Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	require.NoError(t, err)
 	database.Exec(t, conn, ddl)
 	const day = 24 * time.Hour

@@ -6,17 +6,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 func TestIndexesAcceptTheLongestTextID(t *testing.T) {
 	t.Parallel()
 	const longest, insert = 2692, "INSERT INTO outbox (event_id, next_attempt_at, payload, attempts) VALUES ($1, now(), '', 2)"
 	d := open(t, "Token", plainTable)
-	database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, sqlstore.Retention{}).Create)
+	database.Exec(t, d.Owner, tablesql.RetentionIndex(d.Table, d.Mapping, sqlstore.Retention{}).Create)
 	_, err := d.Owner.Exec(t.Context(), insert, longKey()[:longest+1])
 	require.ErrorContains(t, err, "outbox_pkey")
 	for range 2 {

@@ -10,9 +10,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/sqltext"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // trickyNames look like SQL, parameters or template actions.
@@ -43,16 +43,16 @@ func all(t testing.TB, table outbox.Table, m outbox.Mapping, o sqlstore.Order) m
 	t.Helper()
 	shape := outbox.Columns{m.ID: {Type: "bigint"}, m.ClaimToken: {Type: "uuid"}, m.Payload: {Type: "jsonb"}}
 	texts := map[string]string{
-		"indexes": rows.CreateIndexes(table, m), "stranded": rows.Config{Table: table, Mapping: m}.UnclaimableSQL(sqlstore.Layout{Columns: shape}), "grants": schema.Grants(table, m, table.Name),
-		"retention index": rows.RetentionIndex(table, m, sqlstore.Retention{Statuses: []string{m.Sent, table.Name}}).Create,
+		"indexes": tablesql.CreateIndexes(table, m), "stranded": rows.Config{Table: table, Mapping: m}.UnclaimableSQL(sqlstore.Layout{Columns: shape}), "grants": tablesql.Grants(table, m, table.Name),
+		"retention index": tablesql.RetentionIndex(table, m, sqlstore.Retention{Statuses: []string{m.Sent, table.Name}}).Create,
 	}
 	for name, s := range rows.OrderedStatements(table, m, shape, 25, o) {
 		texts[name] = s.SQL
 	}
-	for _, index := range rows.OrderIndexes(table, m, o) {
+	for _, index := range tablesql.OrderIndexes(table, m, o) {
 		texts[index.Serves] = index.Create
 	}
-	ddl, err := schema.DDL("Relayfleet", table)
+	ddl, err := tablesql.Essentials("Relayfleet", table)
 	require.NoError(t, err)
 	texts["ddl"] = ddl
 	return texts

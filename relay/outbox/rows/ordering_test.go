@@ -18,6 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // orderedTable is a Relayfleet table whose stores use an ordering mode.
@@ -45,7 +46,7 @@ func openPartitionedOrdered(t *testing.T, o sqlstore.Order) orderedTable {
 	for n := range 3 {
 		database.Exec(t, d.Owner, fmt.Sprintf("CREATE TABLE part%d PARTITION OF outbox FOR VALUES WITH (MODULUS 3, REMAINDER %d)", n, n))
 	}
-	database.Exec(t, d.Owner, rows.CreateIndexes(d.Table, d.Mapping)+"GRANT SELECT, UPDATE ON outbox TO "+d.Role)
+	database.Exec(t, d.Owner, tablesql.CreateIndexes(d.Table, d.Mapping)+"GRANT SELECT, UPDATE ON outbox TO "+d.Role)
 	d.createIndexes(t)
 	return d
 }
@@ -58,7 +59,7 @@ var orderedLayouts = map[string]func(*testing.T, sqlstore.Order) orderedTable{
 func (d orderedTable) createIndexes(t *testing.T) {
 	t.Helper()
 	database.Exec(t, d.Owner, "GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO "+d.Role)
-	for _, index := range rows.OrderIndexes(d.Table, d.Mapping, d.order) {
+	for _, index := range tablesql.OrderIndexes(d.Table, d.Mapping, d.order) {
 		database.Exec(t, d.Owner, index.Create)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // TestPlans asserts that the statements' work does not grow with the table: not
@@ -63,7 +64,7 @@ func (d table) fill(t *testing.T, size int) {
 
 func testPlans(t *testing.T, d table, size int) {
 	d.fill(t, size)
-	database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, sqlstore.Retention{}).Create)
+	database.Exec(t, d.Owner, tablesql.RetentionIndex(d.Table, d.Mapping, sqlstore.Retention{}).Create)
 	database.Exec(t, d.Owner, "GRANT DELETE ON "+d.Table.SQL()+" TO "+d.Role)
 	relays, err := d.Open(t).Pool().Acquire(t.Context())
 	require.NoError(t, err)

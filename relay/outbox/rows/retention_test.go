@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 func storeWithRetention(t *testing.T, d database.Database, r sqlstore.Retention) *rows.Store {
@@ -124,7 +125,7 @@ func TestOneRelayDeletesAtATime(t *testing.T) {
 func TestClaimsContinueDuringPurge(t *testing.T) {
 	const done, waiting = 20_000, 2000
 	d := database.New(t)
-	database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, sqlstore.Retention{}).Create)
+	database.Exec(t, d.Owner, tablesql.RetentionIndex(d.Table, d.Mapping, sqlstore.Retention{}).Create)
 	database.Exec(t, d.Owner, "GRANT DELETE ON outbox TO "+d.Role)
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, status, sent_at)
 		SELECT gen_random_uuid(), 'SENT', now() - interval '1 day' FROM generate_series(1, $1::int)`, done)

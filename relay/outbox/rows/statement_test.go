@@ -19,6 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the golden files instead of comparing with them")
@@ -78,9 +79,9 @@ func prepareStatements(t *testing.T, d database.Database, o sqlstore.Order) stri
 	}
 	text.WriteString("-- indexes\n")
 	if o == (sqlstore.Order{}) {
-		text.WriteString(rows.CreateIndexes(d.Table, d.Mapping))
+		text.WriteString(tablesql.CreateIndexes(d.Table, d.Mapping))
 	}
-	for _, index := range rows.OrderIndexes(d.Table, d.Mapping, o) {
+	for _, index := range tablesql.OrderIndexes(d.Table, d.Mapping, o) {
 		text.WriteString(index.Create + "\n")
 	}
 	require.NotContains(t, text.String(), "pg_catalog")
@@ -150,7 +151,7 @@ func TestNamesCannotChangeAStatement(t *testing.T) {
 			topic text, `+q(m.Key)+` text DEFAULT 'k', payload bytea, headers jsonb, priority int, status text DEFAULT 'READY', generation bigint DEFAULT 0,
 			claim_token uuid, attempts int DEFAULT 0, lease_until timestamptz, next_attempt_at timestamptz DEFAULT now(), created_at timestamptz DEFAULT now(),
 			sent_at timestamptz, failed_at timestamptz, `+q(m.LastError)+` text, `+q(m.ContentType)+` text, `+q(m.HeaderColumns[0].Column)+` text DEFAULT 'v')`)
-		database.Exec(t, d.Owner, rows.CreateIndexes(d.Table, m)+schema.AuditTable(d.Table, m)+schema.Grants(d.Table, m, d.Role))
+		database.Exec(t, d.Owner, tablesql.CreateIndexes(d.Table, m)+tablesql.AuditTable(d.Table, m)+tablesql.Grants(d.Table, m, d.Role))
 		database.Exec(t, d.Owner, "INSERT INTO "+d.Table.SQL()+" DEFAULT VALUES")
 		database.Exec(t, d.Owner, `CREATE TABLE canary (); CREATE FUNCTION canary() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN RAISE 'the canary was called'; END $$`)
 

@@ -2,9 +2,7 @@ package rows
 
 import (
 	"embed"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -168,31 +166,6 @@ func (c Config) orderKey(l sqlstore.Layout, key string) string {
 		return key
 	}
 	return "hashtextextended(" + l.Columns.KeyText(c.Mapping.Key, key) + ", 0)"
-}
-
-// Indexes are those that a preset's table needs without ordering and retention.
-func Indexes(table outbox.Table, m outbox.Mapping) []sqlstore.Index {
-	return Config{Table: table, Mapping: m}.Indexes(sqlstore.Layout{})
-}
-
-// OrderIndexes are what an order adds to Indexes.
-func OrderIndexes(table outbox.Table, m outbox.Mapping, o sqlstore.Order) []sqlstore.Index {
-	return slices.Delete(Config{Table: table, Mapping: m, Order: o}.Indexes(sqlstore.Layout{}), 0, len(Indexes(table, m)))
-}
-
-// RetentionIndex is what retention adds to Indexes.
-func RetentionIndex(table outbox.Table, m outbox.Mapping, r sqlstore.Retention) sqlstore.Index {
-	all := Config{Table: table, Mapping: m, Retention: &r}.Indexes(sqlstore.Layout{})
-	return all[len(all)-1]
-}
-
-// CreateIndexes are the statements of Indexes.
-func CreateIndexes(table outbox.Table, m outbox.Mapping) string {
-	var text strings.Builder
-	for _, index := range Indexes(table, m) {
-		fmt.Fprintf(&text, "%s\n", index.Create)
-	}
-	return text.String()
 }
 
 // PlanChecks returns the statements whose plans the schema check examines, because their work must

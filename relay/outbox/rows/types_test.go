@@ -12,11 +12,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // enumTable uses types that no preset has: an integer key, an enum whose name needs quotes, json, a
@@ -52,8 +52,8 @@ func customTable(t *testing.T, ddl string, m outbox.Mapping) table {
 	t.Helper()
 	d := table{database.NewEmpty(t, outbox.Table{Schema: "public", Name: "own"})}
 	d.Mapping = m
-	database.Exec(t, d.Owner, fmt.Sprintf(ddl, d.Table.SQL())+rows.CreateIndexes(d.Table, m))
-	database.Exec(t, d.Owner, schema.AuditTable(d.Table, m)+schema.Grants(d.Table, m, d.Role))
+	database.Exec(t, d.Owner, fmt.Sprintf(ddl, d.Table.SQL())+tablesql.CreateIndexes(d.Table, m))
+	database.Exec(t, d.Owner, tablesql.AuditTable(d.Table, m)+tablesql.Grants(d.Table, m, d.Role))
 	return d
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // grantNewTable adds what claims by shard need beyond the grants of outboxtest.SwapTable.
@@ -25,7 +26,7 @@ const grantNewTable = ";GRANT DELETE ON outbox TO PUBLIC; GRANT SELECT ON ALL SE
 func forEachColumnChange(t *testing.T, only []string, run func(t *testing.T, q *queue, change string)) {
 	shared := newQueue(t)
 	shared.openPool(func(c *postgres.Config) { c.LockTimeout = time.Minute })
-	create, err := schema.Print("Queue", shared.Table, shared.Role, schema.Use{})
+	create, err := tablesql.Print("Queue", shared.Table, shared.Role, schema.Use{})
 	require.NoError(t, err)
 	changes := maps.Clone(outboxtest.ColumnChanges)
 	changes["the event id becomes text"] = outboxtest.ColumnChange{Change: "ALTER TABLE outbox ALTER event_id TYPE text"}

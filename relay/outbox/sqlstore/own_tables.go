@@ -148,6 +148,3 @@ func (s *Table) ConfirmOwnTables(ctx context.Context, conn *pgx.Conn, stmts *Sta
 	}
 	return nil
 }
-
-// AuditTable is the audit table beside an outbox.
-func AuditTable(table outbox.Table) outbox.Table { return OwnSchemas{}.Table(table, AuditTableName) }

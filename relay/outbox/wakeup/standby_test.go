@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
@@ -26,7 +27,7 @@ func newQueueWithoutItsStandby(t *testing.T) queue {
 	})
 	require.NoError(t, server.CreateRole(t.Context(), database.Owner))
 	q := queue{database.NewEmptyOn(t, server, table), t}
-	ddl, err := schema.Print("Queue", table, q.Role, schema.Use{})
+	ddl, err := tablesql.Print("Queue", table, q.Role, schema.Use{})
 	require.NoError(t, err)
 	q.exec(ddl)
 	return q

@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
@@ -98,7 +99,7 @@ func TestRelayFollowsTheTrigger(t *testing.T) {
 	require.Eventually(t, func() bool { return *r.problem.Load() != nil }, soon, often)
 	r.awaitSignal()
 
-	ddl, err := schema.Print("Queue", table, q.Role, schema.Use{})
+	ddl, err := tablesql.Print("Queue", table, q.Role, schema.Use{})
 	require.NoError(t, err)
 	q.exec("DROP TABLE outbox; DROP SCHEMA IF EXISTS relayfleet CASCADE; " + ddl)
 	q.requireWoken(r)
@@ -109,7 +110,7 @@ func TestRelayPollsWhereTransactionsCanBePrepared(t *testing.T) {
 	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true, Settings: map[string]string{"max_prepared_transactions": "1"}})
 	require.NoError(t, server.CreateRole(t.Context(), database.Owner))
 	q := queue{database.NewEmptyOn(t, server, table), t}
-	ddl, err := schema.Print("Queue", table, q.Role, schema.Use{})
+	ddl, err := tablesql.Print("Queue", table, q.Role, schema.Use{})
 	require.NoError(t, err)
 	q.exec(ddl)
 	require.Never(t, q.start(lease).Notified, time.Second, often)

@@ -65,15 +65,16 @@ func (changes Changes) Validate() error {
 // Print returns a preset's DDL with the indexes and grants for the given use. It honors the options
 // Role, Payload and OwnSchema.
 func (changes Changes) Print(preset string, table outbox.Table, use facts.Use) (string, error) {
-	o, err := presetOutbox(preset, table, use)
+	m, ok := settings.LookupPreset(preset)
+	if !ok {
+		return "", fmt.Errorf("there is no preset %q", preset)
+	}
+	use.Preset, use.WakeTrigger = preset, true
+	use, err := presetUse(preset, m, use)
 	if err != nil {
 		return "", err
 	}
-	o.Use, err = presetUse(preset, o.Mapping, o.Use)
-	if err != nil {
-		return "", err
-	}
-	return changes.print(o)
+	return changes.print(facts.Outbox{Table: table, Mapping: m, Use: use})
 }
 
 // PrintOutbox returns what schema apply creates for the outbox in an empty database, with the same
@@ -101,25 +102,6 @@ func (changes Changes) print(o facts.Outbox) (string, error) {
 	}
 	grants := Grants(o, changes.Role, layout) + GrantOwnTable(o.Table, destinations, changes.Role)
 	return text + "\n" + strings.Join(Distinct(strings.SplitAfter(grants, "\n")), ""), nil
-}
-
-// Preset returns the DDL of a preset's table, with its basic indexes, autovacuum settings, wake-up
-// trigger and relayfleet_* tables.
-func (changes Changes) Preset(preset string, table outbox.Table, use facts.Use) (string, error) {
-	o, err := presetOutbox(preset, table, use)
-	if err != nil {
-		return "", err
-	}
-	return changes.essentials(o), nil
-}
-
-func presetOutbox(preset string, table outbox.Table, use facts.Use) (facts.Outbox, error) {
-	m, ok := settings.LookupPreset(preset)
-	if !ok {
-		return facts.Outbox{}, fmt.Errorf("there is no preset %q", preset)
-	}
-	use.Preset, use.WakeTrigger = preset, true
-	return facts.Outbox{Table: table, Mapping: m, Use: use}, nil
 }
 
 func (changes Changes) essentials(o facts.Outbox) string {

@@ -27,7 +27,7 @@ func FuzzDefinition(f *testing.F) {
 		m.Key, m.Priority, m.Status, m.Sequence, m.Ready, m.Failed = column, column+"1", column+"2", column+"3", column+"4", column+"5"
 		var found []indexDefinition
 		for _, o := range []sqlstore.Order{{}, {ByKey: true, Halt: true}, {ByPriority: true, OldestPercent: 10}} {
-			for _, index := range append(rows.Indexes(table, m), rows.OrderIndexes(table, m, o)...) {
+			for _, index := range (rows.Config{Table: table, Mapping: m, Order: o}).Indexes(sqlstore.Layout{}) {
 				found = append(found, parseIndex(index.Create, table.SQL()))
 			}
 		}

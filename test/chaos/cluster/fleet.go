@@ -12,11 +12,11 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 // The fleets: their names are those of resource, topic and schema too.
@@ -65,7 +65,7 @@ func (s *System) createTables(ctx context.Context, f *Fleet) error {
 	}
 	statements := []string{f.Tables.Grants(relayRole)}
 	if f.Name == ordered {
-		for _, index := range rows.OrderIndexes(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: true, Halt: true}) {
+		for _, index := range tablesql.OrderIndexes(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: true, Halt: true}) {
 			statements = append(statements, index.Create)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 //go:embed journal.sql
@@ -29,7 +30,7 @@ func (j Journal) String() string {
 // CreateJournal adds what `schema print --delivery ExactlyOnce` has about the journal, and a
 // trigger that counts repeats.
 func (t Tables) CreateJournal(ctx context.Context, role string) error {
-	ddl, err := schema.Print(string(t.preset), t.outbox, role, schema.Use{ExactlyOnce: true})
+	ddl, err := tablesql.Print(string(t.preset), t.outbox, role, schema.Use{ExactlyOnce: true})
 	if err != nil {
 		return fmt.Errorf("create the journal: %w", err)
 	}

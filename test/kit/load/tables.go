@@ -12,9 +12,9 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 //go:embed tables.sql
@@ -67,7 +67,7 @@ func (t Tables) Outbox() outbox.Table { return t.outbox }
 
 // Create creates the outbox, this package's tables and, if it is missing, their schema.
 func (t Tables) Create(ctx context.Context) error {
-	table, err := schema.DDL(string(t.preset), t.outbox)
+	table, err := tablesql.Essentials(string(t.preset), t.outbox)
 	if err != nil {
 		return fmt.Errorf("create the load's tables: %w", err)
 	}
@@ -93,7 +93,7 @@ func (t Tables) CreateDestinations(ctx context.Context) error {
 
 // Grants returns the GRANT statements for the relays' role, with or without ordering by key.
 func (t Tables) Grants(role string) string {
-	grants := schema.Grants(t.outbox, t.preset.Mapping(), role)
+	grants := tablesql.Grants(t.outbox, t.preset.Mapping(), role)
 	if t.ByShard() {
 		grants += "GRANT DELETE ON " + t.outbox.SQL() + " TO " + pgx.Identifier{role}.Sanitize() + ";\n"
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
@@ -40,7 +41,7 @@ func NewOutboxOn(t *testing.T, server *pgserver.Server, preset settings.Preset) 
 		Table: o.Table, Mapping: preset.Mapping(), Lease: Lease,
 		Order: sqlstore.Order{ByKey: true, Halt: true}, Retention: &sqlstore.Retention{},
 	}
-	ddl, err := schema.Print(string(preset), o.Table, o.Role, schema.Use{Order: o.StoreConfig.Order})
+	ddl, err := tablesql.Print(string(preset), o.Table, o.Role, schema.Use{Order: o.StoreConfig.Order})
 	require.NoError(t, err)
 	o.Exec(ddl + "ALTER TABLE outbox SET (autovacuum_enabled = off), ALTER event_id SET DEFAULT gen_random_uuid()")
 	return o

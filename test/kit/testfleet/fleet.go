@@ -15,11 +15,11 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/relays"
 )
 
@@ -102,7 +102,7 @@ func (f *Fleet) CreateOrderIndexes(ctx context.Context, order sqlstore.Order) er
 	if f.Tables.ByShard() {
 		return nil
 	}
-	for _, index := range rows.OrderIndexes(f.Tables.Outbox(), f.preset.Mapping(), order) {
+	for _, index := range tablesql.OrderIndexes(f.Tables.Outbox(), f.preset.Mapping(), order) {
 		if _, err := f.Owner.Exec(ctx, index.Create); err != nil {
 			return fmt.Errorf("create an index for the ordering: %w", err)
 		}

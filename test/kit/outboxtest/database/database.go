@@ -19,6 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 	"github.com/relayfleet/relayfleet/test/kit/volume"
@@ -94,7 +95,7 @@ func NewPreset(t testing.TB, preset string, table outbox.Table) Database {
 	mapping, ok := settings.LookupPreset(preset)
 	require.True(t, ok, preset)
 	d.Mapping = mapping
-	ddl, err := schema.Print(preset, table, d.Role, schema.Use{})
+	ddl, err := tablesql.Print(preset, table, d.Role, schema.Use{})
 	require.NoError(t, err)
 	Exec(t, d.Owner, ddl)
 	return d
