@@ -1237,38 +1237,14 @@ SELECT count(*) FROM (
 
 -- Finds the first queued row and the first due retry of each shard for the audit of progress,
 -- starting at the positions of the survey.
--- It skips a row that an open transaction has locked, and the later rows of its key, because relays
--- publish those and remove them later. A relay stops claiming when it has too many such rows, so
--- the statement reads at most @max_passed rows of a shard, and never skips the last of that many.
+-- It skips a row that an open transaction has locked, and the later rows of its key, whether queued
+-- or due, because relays publish those and remove them later. A relay stops claiming when it has too
+-- many such rows, so the statement reads at most @max_passed rows of each kind in a shard, and never
+-- skips the last of that many.
 -- The WHERE in the last line is evaluated first. Its call of age() fixes the transaction id from
 -- which all later calls count, on which "isLocked" relies.
 /* relayfleet:audit_heads */
-SELECT s.shard, d.number AS retry, d.due::text AS due,
-       CASE WHEN f.is_locked THEN (
-           SELECT min(o.number) FROM (
-               SELECT w.*, row_number() OVER (ORDER BY w.number) AS nth, min(w.number) OVER (PARTITION BY w.key_hash) AS first_of_key
-               FROM (
-                   SELECT o."id"::int8 AS number, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o.xmax, o.tableoid
-                   FROM ONLY "public"."outbox" AS o
-                   WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-                     AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, f.number)
-                     AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, 9223372036854775807)
-                   ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT @max_passed::int8) AS w
-           ) AS o
-           WHERE CASE WHEN o.nth = @max_passed::int8 THEN true
-                      WHEN o.number = o.first_of_key THEN NOT (NOT o.xmax = '0' AND EXISTS (
-              SELECT FROM (
-                  SELECT o.xmax AS xid
-                  UNION ALL
-                  SELECT m.xid FROM pg_class AS c, pg_get_multixact_members(
-                      CASE WHEN mxid_age(o.xmax) BETWEEN 1 AND mxid_age(c.relminmxid) THEN o.xmax END) AS m
-                  WHERE c.oid = o.tableoid
-              ) AS locker, pg_snapshot_xmax(pg_current_snapshot()) AS newest
-              WHERE CASE WHEN age(locker.xid) <= 0 THEN false
-                         WHEN age(locker.xid) <= age(newest::xid) THEN true
-                         WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
-                         THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END)) END
-       ) ELSE f.number END AS queued
+SELECT s.shard, head.number, head.due IS NOT NULL AS is_retry, COALESCE(head.due::text, '') AS version
 FROM (SELECT n AS shard, (@firsts::int8[])[n + 1] AS first, 9223372036854775807 AS last FROM generate_series(0::int8, 31) AS n) AS s
 LEFT JOIN LATERAL (
     SELECT o.number, (NOT o.xmax = '0' AND EXISTS (
@@ -1292,27 +1268,84 @@ LEFT JOIN LATERAL (
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1) AS o
 ) AS f ON true
 LEFT JOIN LATERAL (
-        SELECT o."id"::int8 AS number, o."next_attempt_at" AS due
+    SELECT o.number, o.due, (NOT o.xmax = '0' AND EXISTS (
+              SELECT FROM (
+                  SELECT o.xmax AS xid
+                  UNION ALL
+                  SELECT m.xid FROM pg_class AS c, pg_get_multixact_members(
+                      CASE WHEN mxid_age(o.xmax) BETWEEN 1 AND mxid_age(c.relminmxid) THEN o.xmax END) AS m
+                  WHERE c.oid = o.tableoid
+              ) AS locker, pg_snapshot_xmax(pg_current_snapshot()) AS newest
+              WHERE CASE WHEN age(locker.xid) <= 0 THEN false
+                         WHEN age(locker.xid) <= age(newest::xid) THEN true
+                         WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
+                         THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END)) AS is_locked FROM (
+        SELECT o."id"::int8 AS number, o."next_attempt_at" AS due, o.xmax, o.tableoid
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" BETWEEN COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND statement_timestamp()
-        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 1
+          AND o."id" <> ALL (@pending_removal::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 1) AS o
 ) AS d ON true
+CROSS JOIN LATERAL (
+    SELECT * FROM (VALUES (f.number, NULL), (d.number, d.due)) AS o (number, due)
+    WHERE o.number IS NOT NULL AND (f.is_locked OR d.is_locked) IS NOT TRUE
+    UNION ALL
+    (SELECT DISTINCT ON (o.due IS NULL) o.number, o.due FROM (
+        SELECT w.*, row_number() OVER (PARTITION BY w.due IS NULL ORDER BY w.due, w.number) AS nth,
+               min(w.number) OVER (PARTITION BY w.key_hash) AS first_of_key
+        FROM (
+            (SELECT o."id"::int8 AS number, o."next_attempt_at" AS due, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o.xmax, o.tableoid
+             FROM ONLY "public"."outbox" AS o
+             WHERE f.number IS NOT NULL AND o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+               AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, f.number)
+               AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+               AND o."id" <> ALL (@pending_removal::int8[])
+             ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT @max_passed::int8)
+            UNION ALL
+            (SELECT o."id"::int8, o."next_attempt_at", COALESCE(hashtextextended(o."key"::text, 0), o."id"), o.xmax, o.tableoid
+             FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" BETWEEN COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND statement_timestamp()
+          AND o."id" <> ALL (@pending_removal::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT @max_passed::int8)
+        ) AS w WHERE f.is_locked OR d.is_locked
+    ) AS o
+    WHERE CASE WHEN o.nth = @max_passed::int8 THEN true
+               WHEN o.number = o.first_of_key THEN NOT (NOT o.xmax = '0' AND EXISTS (
+              SELECT FROM (
+                  SELECT o.xmax AS xid
+                  UNION ALL
+                  SELECT m.xid FROM pg_class AS c, pg_get_multixact_members(
+                      CASE WHEN mxid_age(o.xmax) BETWEEN 1 AND mxid_age(c.relminmxid) THEN o.xmax END) AS m
+                  WHERE c.oid = o.tableoid
+              ) AS locker, pg_snapshot_xmax(pg_current_snapshot()) AS newest
+              WHERE CASE WHEN age(locker.xid) <= 0 THEN false
+                         WHEN age(locker.xid) <= age(newest::xid) THEN true
+                         WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
+                         THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END)) END
+    ORDER BY o.due IS NULL, o.nth)
+) AS head
 WHERE age('3'::xid) IS NOT NULL;
 
--- Finds, for each shard, the first of the given published rows that is still queued although no
+-- Finds, for each shard, the first of the given published rows that still waits although no
 -- transaction locks it. A trigger, a rule or a policy keeps such a row. The statement follows
 -- audit_heads.sql, which passes the rows that this relay has published.
 /* relayfleet:audit_pending */
 SELECT s.shard, min(s.number) AS number
-FROM unnest(@shards::int8[], @numbers::int8[]) AS s (shard, number)
+FROM unnest(@shards::int8[], @keys::int8[], @numbers::int8[]) AS s (shard, key_hash, number)
 CROSS JOIN LATERAL (
-    SELECT o.xmax, o.tableoid
-    FROM ONLY "public"."outbox" AS o
-    WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-      AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.number)
-      AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.number)
-    ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1) AS o
+    (SELECT o.xmax, o.tableoid FROM ONLY "public"."outbox" AS o
+     WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+       AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.number)
+       AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.number)
+     ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1)
+    UNION ALL
+    (SELECT o.xmax, o.tableoid FROM ONLY "public"."outbox" AS o
+     WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+       AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN s.key_hash AND s.key_hash AND o."id" BETWEEN s.number AND s.number
+     ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1)
+    LIMIT 1) AS o
 WHERE NOT (NOT o.xmax = '0' AND EXISTS (
               SELECT FROM (
                   SELECT o.xmax AS xid
