@@ -200,7 +200,7 @@ manual/make_targets() {
 
 # The tests must catch each injected defect. Most of the time goes into compiling our packages again for each.
 safeguards_1/mutations() {
-	compile_quickly k8s.io/... sigs.k8s.io/... github.com/relayfleet/...
+	compile_quickly k8s.io/... sigs.k8s.io/... github.com/relayfleet/relayfleet/...
 	go run ./hack/mutations
 }
 
