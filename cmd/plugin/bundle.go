@@ -2,6 +2,7 @@ package plugin
 
 import (
 	"archive/tar"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -38,9 +39,7 @@ and topics, so read it before you share it.`,
 				return err
 			}
 			folder := fmt.Sprintf("relayfleet-%s-%s-%s", relay.Namespace, relay.Name, time.Now().UTC().Format("20060102T150405Z"))
-			if path == "" {
-				path = folder + ".tar.gz"
-			}
+			path = cmp.Or(path, folder+".tar.gz")
 			b := &bundle{cluster: cluster, relay: relay, version: version}
 			if err := b.save(c.Context(), path, folder); err != nil {
 				return err

@@ -1,6 +1,7 @@
 package backlog
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,9 +19,7 @@ func (o Observation) Ownership(code problem.Code) (found report.Ownership) {
 		if seen == nil || a.Report.Table.Code != code {
 			continue
 		}
-		if found.OtherFleet == nil {
-			found.OtherFleet = seen.OtherFleet
-		}
+		found.OtherFleet = cmp.Or(found.OtherFleet, seen.OtherFleet)
 		if found.Refusing == nil {
 			found.Refusal = seen.Refusal
 		}

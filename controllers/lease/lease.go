@@ -6,6 +6,7 @@
 package lease
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -90,9 +91,7 @@ func (p Peaks) IsEmpty() bool { return p.since.IsZero() }
 // Observe adds a measurement. Peaks do not expire while relays are idle, because only a busy relay
 // can show that latencies have recovered.
 func (p Peaks) Observe(now time.Time, t Times) Peaks {
-	if p.since.IsZero() {
-		p.since = now
-	}
+	p.since = cmp.Or(p.since, now)
 	if t.AreKnown() && now.Sub(p.since) >= Window {
 		p.since, p.previous, p.current = now, p.current, Times{}
 	}

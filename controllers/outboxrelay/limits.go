@@ -1,6 +1,7 @@
 package outboxrelay
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -54,9 +55,7 @@ func (r *reconciler) checkFleetLimit(ctx context.Context, s *relayScope) error {
 		}
 	}
 	if older < r.limits.Fleets {
-		if s.state.withinFleetLimitSince.IsZero() {
-			s.state.withinFleetLimitSince = s.now
-		}
+		s.state.withinFleetLimitSince = cmp.Or(s.state.withinFleetLimitSince, s.now)
 		s.state.isAdmitted = s.now.Sub(s.state.withinFleetLimitSince) >= admissionDelay
 		return nil
 	}

@@ -216,9 +216,7 @@ func (s *replayScope) setNumbers(status *v1alpha1.OutboxReplayStatus) {
 	if s.job == nil || !s.replay.Spec.Execute {
 		return
 	}
-	if status.StartedAt == nil {
-		status.StartedAt = s.job.Status.StartTime
-	}
+	status.StartedAt = cmp.Or(status.StartedAt, s.job.Status.StartTime)
 	status.FinishedAt = nil
 	if s.exit != nil && !s.exit.FinishedAt.IsZero() {
 		status.FinishedAt = &s.exit.FinishedAt

@@ -1,6 +1,7 @@
 package resources
 
 import (
+	"cmp"
 	"encoding/hex"
 	"slices"
 	"strconv"
@@ -66,10 +67,7 @@ func ReplayRequest(replay *v1alpha1.OutboxReplay) string {
 
 // ReplayDeadlineSeconds is how long the Job may run.
 func ReplayDeadlineSeconds(replay *v1alpha1.OutboxReplay) int64 {
-	if replay.Spec.ActiveDeadlineSeconds == 0 {
-		return defaultReplayDeadlineSeconds
-	}
-	return replay.Spec.ActiveDeadlineSeconds
+	return cmp.Or(replay.Spec.ActiveDeadlineSeconds, defaultReplayDeadlineSeconds)
 }
 
 // RecordsFailed reports whether the fleet's mapping has a FAILED status.

@@ -1,6 +1,7 @@
 package scaling
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -179,10 +180,7 @@ func (in input) willExceedTarget() bool {
 	if !hasReliableRates || matchesArrivals || isTooEarlyToPredict {
 		return false
 	}
-	ahead := in.history.StartUp
-	if ahead == 0 {
-		ahead = assumedStartUp
-	}
+	ahead := cmp.Or(in.history.StartUp, assumedStartUp)
 	ahead += in.policy.poll()
 	return age+time.Duration(float64(ahead)*(1-l.published/l.arrivals)) > target
 }

@@ -1,6 +1,7 @@
 package upgrades
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -94,9 +95,7 @@ func (q *Queue) next(ctx context.Context, now time.Time) []types.NamespacedName 
 // isComplete reports whether the number of upgrades in progress is known, or the wait for it has
 // timed out.
 func (q *Queue) isComplete(ctx context.Context, now time.Time) bool {
-	if q.mu.since.IsZero() {
-		q.mu.since = now
-	}
+	q.mu.since = cmp.Or(q.mu.since, now)
 	if !q.mu.complete {
 		names, err := q.listFleets(ctx)
 		unknown := func(name types.NamespacedName) bool { _, known := q.mu.fleets[name]; return !known }

@@ -8,6 +8,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"reflect"
@@ -92,19 +93,14 @@ func (a *Auditor) look(ctx context.Context, probe event.Probe) error {
 		return err
 	}
 	a.snapshot, a.seenAt = snapshot, time.Now()
-	if a.firstSeenAt.IsZero() {
-		a.firstSeenAt = a.seenAt
-	}
+	a.firstSeenAt = cmp.Or(a.firstSeenAt, a.seenAt)
 	if snapshot.HasOldestRows {
 		hasClaimed := a.causes.claimedSinceLastCall()
 		a.oldestRows.update(a.seenAt, snapshot, hasClaimed && snapshot.HasBlockedRowsFirst)
 	}
 	free := map[int64]time.Time{}
 	for _, shard := range snapshot.FreeShards {
-		free[shard] = a.freeSince[shard]
-		if free[shard].IsZero() {
-			free[shard] = a.seenAt
-		}
+		free[shard] = cmp.Or(a.freeSince[shard], a.seenAt)
 	}
 	a.freeSince = free
 	return nil

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -141,26 +142,17 @@ func (m *TableMapping) statuses(s Statuses) []mappedField {
 
 // Order is the column that orders rows with the same due time.
 func (m TableMapping) Order() string {
-	if m.Sequence != "" {
-		return m.Sequence
-	}
-	return m.ID
+	return cmp.Or(m.Sequence, m.ID)
 }
 
 // Counter returns the column that counts a row's claims: Attempts, or else Generation, or "".
 func (m TableMapping) Counter() string {
-	if m.Attempts != "" {
-		return m.Attempts
-	}
-	return m.Generation
+	return cmp.Or(m.Attempts, m.Generation)
 }
 
 // ClaimedStatus is the status of a claimed row.
 func (m TableMapping) ClaimedStatus() string {
-	if m.InProgress != "" {
-		return m.InProgress
-	}
-	return m.Ready
+	return cmp.Or(m.InProgress, m.Ready)
 }
 
 // MappedColumn pairs a column's purpose (Role), such as "event_id", with its name in the user's

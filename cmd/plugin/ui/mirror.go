@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"reflect"
@@ -142,9 +143,7 @@ func read[T any](mirrors ...*mirror) (objects []*T, worst health) {
 	for _, m := range mirrors {
 		m.mutex.Lock()
 		worst.Loaded = worst.Loaded && m.health.Loaded
-		if worst.Error == "" {
-			worst.Error = m.health.Error
-		}
+		worst.Error = cmp.Or(worst.Error, m.health.Error)
 		m.mutex.Unlock()
 		for _, object := range m.store.List() {
 			objects = append(objects, object.(*T))

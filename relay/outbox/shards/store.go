@@ -189,10 +189,7 @@ func repeat(ctx context.Context, every time.Duration, run func(context.Context) 
 			failed(err)
 			wait = max(every, time.Second)
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-		}
+		_ = job.SleepExactly(ctx, wait) // The loop notices the end of ctx.
 	}
 }
 
