@@ -275,10 +275,7 @@ func (r *Relay) countShards(ctx context.Context) {
 	store, ok := r.store.(*shards.Store)
 	for ok && ctx.Err() == nil {
 		r.observe(pipeline.ShardsCounted{Owned: len(store.Owned()), IsSpare: store.IsSpare()})
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
-		}
+		_ = job.Sleep(ctx, time.Second) // The loop notices the end of ctx.
 	}
 }
 

@@ -7,8 +7,18 @@ import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
 var oneClusterMutations = []mutation{
 	{
 		"bootstrap servers that are never compared",
-		overlay.Change{File: publish + "/wire/survey.go", Old: `c.BootstrapServers, k.note)`, New: `nil, k.note)`},
-		test{publish + "/wire", "TestNameOfTwoClustersIsNoticedWhenTheSecondAppears"},
+		overlay.Change{File: publish + "/wire/survey.go", Old: `c.BootstrapServers, answered, k.note)`, New: `nil, answered, k.note)`},
+		test{publish + "/wire", "TestNameOfTwoClustersIsNoticedAtTheNextBootstrap"},
+	},
+	{
+		"bootstrap servers that each health check compares",
+		overlay.Change{File: publish + "/wire/survey.go", Old: `isMissing && time`, New: `!isMissing || time`},
+		test{publish + "/wire", "TestServerThatHasAnsweredIsNotAskedAgain"},
+	},
+	{
+		"a bootstrap server that is never compared after its outage",
+		overlay.Change{File: publish + "/wire/survey.go", Old: `[]string{server}`, New: `nil`},
+		test{publish + "/wire", "TestServerThatWasDownIsComparedWhenItAnswers"},
 	},
 	{
 		"a leader in another cluster that gets records",

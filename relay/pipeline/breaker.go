@@ -169,12 +169,8 @@ func runCheck(ctx context.Context, check Check) error {
 }
 
 // probeWait is the wait between a trip and the first check.
-func probeWait(failures int) time.Duration {
-	if failures == 0 {
-		return 0
-	}
-	wait := firstProbeWait
-	for range min(failures-1, 10) {
+func probeWait(failures int) (wait time.Duration) {
+	for range min(failures, 10) {
 		wait = nextProbeWait(wait)
 	}
 	return wait

@@ -27,10 +27,11 @@ func TestSilentBootstrapServerDelaysNoBatch(t *testing.T) {
 	silent, first, second := testnet.NewFakeServer(t), testnet.NewFakeServer(t), testnet.NewFakeServer(t)
 	first.Handle(testnet.Forward(cluster.ListenAddrs()[0]))
 	second.Handle(func(net.Conn) {})
+	state := publish.NewClusterState(fleetTopic, 0) // The producers share one comparison of the servers.
 	start := func() {
 		for range 5 {
 			requirePublished(t, newProducer(t, []string{silent.Address(), first.Address(), second.Address()}, func(c *publish.Config) {
-				c.Authentication = plain(t, password)
+				c.Authentication, c.Cluster = plain(t, password), state
 			}), numbered(10))
 		}
 	}
@@ -57,6 +58,31 @@ func TestSilentBootstrapServerIsLogged(t *testing.T) {
 		case <-giveUp:
 			t.Fatal("the silent server is not named")
 		}
+	}
+}
+
+func TestMoreBootstrapServersAreAdvisedOnlyIfAnotherBrokerAnswers(t *testing.T) {
+	t.Parallel()
+	a, lines, state := newLinkedCluster(t, "a", 1), make(logLines, 100), publish.NewClusterState(fleetTopic, 0)
+	address := testnet.NewProxy(t, a.direct[0])
+	probe := func() error {
+		return newProducer(t, []string{address.Address()}, func(c *publish.Config) {
+			c.Cluster, c.Log = state, slog.New(slog.NewTextHandler(lines, nil))
+		}).Probe(t.Context())
+	}
+	for range 2 { // Each outage has its warning.
+		address.SetDown(false)
+		require.NoError(t, probe())
+		address.SetDown(true)
+		a.links[0].SetDown(true)
+		require.Error(t, probe())
+		require.Empty(t, lines)
+
+		a.links[0].SetDown(false)
+		require.NoError(t, probe())
+		require.NoError(t, probe())
+		require.Len(t, lines, 1)
+		require.Contains(t, <-lines, "list several brokers")
 	}
 }
 

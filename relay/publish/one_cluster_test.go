@@ -118,6 +118,16 @@ func TestBootstrapServersOfTwoClustersStopPublishing(t *testing.T) {
 	}
 }
 
+func TestSessionThatABatchOpensComparesTheBootstrapServers(t *testing.T) {
+	t.Parallel()
+	a, b := newLinkedCluster(t, "a", 1), newLinkedCluster(t, "b", 1)
+	state, start := oneRelay(t, []string{a.direct[0], b.direct[0]})
+	worker := start()
+	_, _ = publishBatch(t, worker, numbered(1)) // It does not wait for the other server.
+	require.Eventually(t, func() bool { return state.Snapshot().IsDisputed }, deadlineSlack, 10*time.Millisecond)
+	requireNothingIsSent(t, worker, a.direct[0], b.direct[0])
+}
+
 func TestSilentAddressDelaysNoComparison(t *testing.T) {
 	t.Parallel()
 	a, b, silent := newLinkedCluster(t, "a", 1), newLinkedCluster(t, "b", 1), testnet.NewFakeServer(t).Address()

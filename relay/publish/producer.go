@@ -140,7 +140,7 @@ func (p *Producer) deliver(ctx context.Context, owner *Producer, d *delivery, de
 func (p *Producer) Probe(ctx context.Context) error {
 	at, ok := ctx.Deadline()
 	if !ok {
-		at = time.Now().Add(p.config.RequestTimeout + wire.ResponseMargin)
+		at = time.Now().Add(p.timeout())
 	}
 	deadline := event.NewDeadline(at)
 	bounded, release, err := p.acquire(ctx, deadline)
@@ -185,13 +185,14 @@ func (p *Producer) Connect(ctx context.Context) error {
 }
 
 func (p *Producer) probe(ctx context.Context, deadline *event.Deadline) error {
+	previous := p.session
 	if err := p.open(ctx, deadline); err != nil {
 		return err
 	}
 	if err := p.session.client.CompareServers(ctx); err != nil {
 		return err
 	}
-	err := p.session.check(ctx, p.config.Topic)
+	err := p.session.check(ctx, p.config.Topic, p.session != previous)
 	if p.config.Topic == "" {
 		return err
 	}
@@ -209,7 +210,7 @@ func (p *Producer) probe(ctx context.Context, deadline *event.Deadline) error {
 
 // ClusterID returns the id of the Kafka cluster. The error is a *Problem.
 func (p *Producer) ClusterID(ctx context.Context) (id string, err error) {
-	err = p.withClient(ctx, "ask for the id of the cluster", func(ctx context.Context, c *wire.Client) (err error) {
+	err = p.withClient(ctx, "ask for the id of the cluster", p.timeout(), func(ctx context.Context, c *wire.Client) (err error) {
 		if err := c.CompareServers(ctx); err != nil {
 			return err
 		}
@@ -228,16 +229,18 @@ func (p *Producer) ConfirmCluster(ctx context.Context, id string) error {
 // TopicSize returns the number of partitions and of replicas of the fleet's topic. The error is a
 // *Problem.
 func (p *Producer) TopicSize(ctx context.Context) (partitions, replicas int, err error) {
-	err = p.withClient(ctx, "describe the topic", func(ctx context.Context, c *wire.Client) (err error) {
+	err = p.withClient(ctx, "describe the topic", p.timeout(), func(ctx context.Context, c *wire.Client) (err error) {
 		partitions, replicas, err = c.TopicSize(ctx, p.config.Topic)
 		return err
 	})
 	return partitions, replicas, err
 }
 
+func (p *Producer) timeout() time.Duration { return p.config.RequestTimeout + wire.ResponseMargin }
+
 // withClient runs one request on the producer's connections, and opens them first if necessary.
-func (p *Producer) withClient(ctx context.Context, task string, request func(context.Context, *wire.Client) error) error {
-	deadline := event.NewDeadline(time.Now().Add(p.config.RequestTimeout + wire.ResponseMargin))
+func (p *Producer) withClient(ctx context.Context, task string, limit time.Duration, ask func(context.Context, *wire.Client) error) error {
+	deadline := event.NewDeadline(time.Now().Add(limit))
 	ctx, release, err := p.acquire(ctx, deadline)
 	if err != nil {
 		return wire.ProblemOf(task, err)
@@ -245,7 +248,7 @@ func (p *Producer) withClient(ctx context.Context, task string, request func(con
 	defer release()
 	err = p.open(ctx, deadline)
 	if err == nil {
-		err = request(ctx, p.session.client)
+		err = ask(ctx, p.session.client)
 	}
 	if err != nil {
 		p.discard()
@@ -278,29 +281,19 @@ func (p *Producer) EnsureTopic(ctx context.Context, topic NewTopic) (created boo
 	if found, ok := errors.AsType[*problem.Problem](err); !ok || found.Code != problem.TopicMissing {
 		return false, err
 	}
-	created, err = p.createTopic(ctx, topic)
+	task := fmt.Sprintf("create topic %q", p.config.Topic)
+	err = p.withClient(ctx, task, createTimeout, func(ctx context.Context, c *wire.Client) (err error) {
+		created, err = c.CreateTopic(ctx, p.config.Topic, topic.Partitions, topic.ReplicationFactor)
+		return err
+	})
 	if err != nil {
-		return false, wire.ProblemOf(fmt.Sprintf("create topic %q", p.config.Topic), err)
+		return false, err
 	}
 	for failed := 1; ; failed++ {
 		if p.Probe(ctx) == nil || sleep(ctx, backoff(failed)) != nil {
 			return created, nil // The topic exists; a slow election is left to the circuit breaker.
 		}
 	}
-}
-
-func (p *Producer) createTopic(ctx context.Context, topic NewTopic) (created bool, err error) {
-	deadline := event.NewDeadline(time.Now().Add(createTimeout))
-	ctx, release, err := p.acquire(ctx, deadline)
-	if err != nil {
-		return false, err
-	}
-	defer release()
-	defer p.discard()
-	if err := p.open(ctx, deadline); err != nil {
-		return false, err
-	}
-	return p.session.client.CreateTopic(ctx, p.config.Topic, topic.Partitions, topic.ReplicationFactor)
 }
 
 // acquire takes the lock and returns a function that releases it. The context ends at the deadline

@@ -133,24 +133,28 @@ func (s *session) refresh(ctx context.Context, names []string) map[string]error 
 }
 
 // check verifies that the topic exists, that a partition has a leader, and that all leaders are
-// reachable. Without a topic it verifies that a broker issues a producer id.
-func (s *session) check(ctx context.Context, name string) error {
-	if name == "" {
+// reachable. Without a topic it verifies that a broker issues a producer id. A new session does not
+// repeat the requests that have opened it, for which a slow broker would leave no time.
+func (s *session) check(ctx context.Context, name string, isNew bool) error {
+	switch {
+	case isNew && name == "":
+		return nil
+	case name == "":
 		if err := s.client.DiscoverBrokers(ctx); err != nil {
 			return err
 		}
 		return s.initProducerID(ctx)
+	case !isNew || s.topics[name] == nil:
+		if err := s.refresh(ctx, []string{name})[name]; err != nil {
+			return err
+		}
 	}
-	if err := s.refresh(ctx, []string{name})[name]; err != nil {
-		return err
+	var targets []wire.TopicPartition
+	for _, partition := range s.topics[name].Writable {
+		targets = append(targets, wire.TopicPartition{Topic: name, Partition: partition})
 	}
-	t := s.topics[name]
-	if len(t.Writable) == 0 {
+	if len(targets) == 0 {
 		return fmt.Errorf("find the leaders of topic %q: %w", name, sarama.ErrLeaderNotAvailable)
-	}
-	targets := make([]wire.TopicPartition, len(t.Writable))
-	for i, partition := range t.Writable {
-		targets[i] = wire.TopicPartition{Topic: name, Partition: partition}
 	}
 	brokers, errs, err := s.client.Leaders(ctx, targets)
 	if err := errors.Join(append(errs, err)...); err != nil {

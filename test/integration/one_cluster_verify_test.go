@@ -27,7 +27,8 @@ func TestTwoClustersWithAtLeastOnce(t *testing.T) {
 	}
 }
 
-// The brokers of the first cluster stay up, so only the health check can notice the move.
+// The brokers of the first cluster stay up, so the relay stays there until it reconnects. It is
+// idle meanwhile, because under load a further worker could connect at any time.
 func TestTwoClustersInTurnAtOneAddress(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
@@ -36,9 +37,17 @@ func TestTwoClustersInTurnAtOneAddress(t *testing.T) {
 	address.Handle(testnet.Forward(a.link.Address()))
 	f.Settings.Kafka.BootstrapServers = []string{address.Address()}
 	r := f.start()
-	f.produceSteadily(50)
+	f.produce(1)
 	require.Eventually(t, func() bool { return f.recordsOf(a) > 0 }, soon, often)
+	time.Sleep(3 * time.Second) // The relay connects a worker ahead of need.
+	connections := address.Accepted()
 	address.Handle(testnet.Forward(b.link.Address()))
+	time.Sleep(untilNextHealthCheck)
+	require.Equal(t, connections, address.Accepted())
+	require.Equal(t, "a", r.report().Ownership.Cluster.ID)
+
+	address.CloseConnections()
+	f.produceSteadily(50)
 	require.Eventually(t, func() bool { return f.recordsOf(b) > 0 }, soon, often)
 	r.awaitLog(movedLine)
 	require.NotContains(t, r.log(), "claiming stopped")

@@ -34,6 +34,8 @@ func (c *Client) bootstrap() error {
 		}
 	}
 	c.config.Cluster.learn(found, generation)
+	c.config.recentSurvey(c.login, found.Address) // It runs beside the client's next requests.
+	c.limitsUnavailable.Store(slices.ContainsFunc(found.topics, deniesDescribeConfigs))
 	c.source.Store(&found.Answer)
 	c.generation.Store(generation)
 	return nil
@@ -68,6 +70,7 @@ func (c *Client) findServer(ask func(server string) (metadata, error)) (found me
 		}
 		if err == nil || isRefusal(err) {
 			cluster.setSilence(nil)
+			cluster.hasWarned.Store(false)
 			return found, err
 		}
 		if len(learnt.brokers) == 0 || !c.IsOpen() {
@@ -77,10 +80,7 @@ func (c *Client) findServer(ask func(server string) (metadata, error)) (found me
 		if isHangUp := isClosedByPeer(err) && !errors.Is(err, os.ErrDeadlineExceeded); isHangUp && c.pingBootstrapServers() {
 			return found, err
 		}
-		if cluster.setSilence(err) {
-			c.config.Log.Warn("no bootstrap server answers, trying the other brokers of the cluster", "brokers", learnt.brokers,
-				"remedy", "list several brokers in kafka.bootstrapServers, because a relay that starts knows no others")
-		}
+		cluster.setSilence(err)
 	}
 	found, failure := c.tryServers(learnt.brokers, func(server string) (metadata, error) {
 		found, err := ask(server)
@@ -91,6 +91,10 @@ func (c *Client) findServer(ask func(server string) (metadata, error)) (found me
 	})
 	if failure != nil {
 		return found, errors.Join(err, failure)
+	}
+	if !cluster.hasWarned.Swap(true) {
+		c.config.Log.Warn("no bootstrap server answers, using the other brokers of the cluster", "brokers", learnt.brokers,
+			"remedy", "list several brokers in kafka.bootstrapServers, because a relay that starts knows no others")
 	}
 	return found, nil
 }
@@ -150,13 +154,15 @@ func (c *Client) tryServers(servers []string, ask func(server string) (metadata,
 	return metadata{}, errors.Join(failures...)
 }
 
-// askBroker returns the cluster id and the brokers that a connection names.
+// askBroker returns the metadata of a connection, with the login's rights on the fleet's topic.
 func (c Config) askBroker(broker *sarama.Broker) (metadata, error) {
 	if err := connected(broker); err != nil {
 		return metadata{}, err
 	}
+	request := sarama.NewMetadataRequest(kafkaVersion, []string{c.anyTopic()})
+	request.IncludeTopicAuthorizedOperations = true
 	// A broker may refuse the client certificate only at this first request.
-	found, _, err := requestMetadata(broker, []string{c.anyTopic()})
+	found, err := requestMetadata(broker, request)
 	if err != nil {
 		return found, unsentError{fmt.Errorf("request metadata from %s: %w", broker.Addr(), err)}
 	}
@@ -164,28 +170,28 @@ func (c Config) askBroker(broker *sarama.Broker) (metadata, error) {
 }
 
 // anyTopic is the topic for a metadata request that is about the brokers. Without a name sarama
-// would fetch all topics.
+// would fetch all topics, and for NoTopic a broker with ACLs logs a denial.
 func (c Config) anyTopic() string { return cmp.Or(c.Topic, NoTopic) }
 
 // requestMetadata bypasses sarama's cache.
-func requestMetadata(broker *sarama.Broker, topics []string) (found metadata, _ []*sarama.TopicMetadata, _ error) {
-	response, err := broker.GetMetadata(sarama.NewMetadataRequest(kafkaVersion, topics))
+func requestMetadata(broker *sarama.Broker, request *sarama.MetadataRequest) (found metadata, _ error) {
+	response, err := broker.GetMetadata(request)
 	if err != nil {
 		_ = broker.Close()                                // The next request reconnects.
 		if errors.Is(err, sarama.ErrUnsupportedVersion) { // The port's list of requests lacks this one.
 			err = marked(errNoMetadata, err)
 		}
-		return found, nil, err
+		return found, err
 	}
 	if len(response.Brokers) == 0 { // With ZooKeeper, a broker that has just started knows nothing yet.
-		return found, nil, sarama.ErrOutOfBrokers
+		return found, sarama.ErrOutOfBrokers
 	}
-	found.Address = broker.Addr()
+	found.Address, found.topics = broker.Addr(), response.Topics
 	if response.ClusterID != nil {
 		found.ClusterID = *response.ClusterID
 	}
 	for _, advertised := range response.Brokers {
 		found.brokers = append(found.brokers, advertised.Addr())
 	}
-	return found, response.Topics, nil
+	return found, nil
 }

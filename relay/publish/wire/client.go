@@ -117,15 +117,19 @@ func (c *Connector) Close() { waitAtMost(c.config.RequestTimeout, &c.background)
 // waitAtMost abandons goroutines that are stuck, for example on a token endpoint. They have no
 // broker connection left and end by themselves.
 func waitAtMost(d time.Duration, background *sync.WaitGroup) {
-	ended := make(chan struct{})
-	go func() {
-		background.Wait()
-		close(ended)
-	}()
 	select {
-	case <-ended:
+	case <-endOf(background):
 	case <-time.After(d):
 	}
+}
+
+func endOf(tasks *sync.WaitGroup) <-chan struct{} {
+	ended := make(chan struct{})
+	go func() {
+		tasks.Wait()
+		close(ended)
+	}()
+	return ended
 }
 
 // Client is a set of connections with one login. It writes nothing after its deadline, and closes
@@ -138,8 +142,6 @@ type Client struct {
 	background *sync.WaitGroup
 	// topics holds the result of the last lookup of each topic.
 	topics map[string]*Topic
-	// limitsUnavailable is set once DescribeConfigs has failed.
-	limitsUnavailable bool
 
 	// The remaining fields are also written by calls that have been abandoned. source is the server
 	// from which the client has bootstrapped, in that generation of the Cluster.
@@ -147,6 +149,8 @@ type Client struct {
 	generation atomic.Int64
 	// loginTime is the time.Duration that source took to answer on a new connection.
 	loginTime atomic.Int64
+	// limitsUnavailable is set if DescribeConfigs has failed, or would be denied.
+	limitsUnavailable atomic.Bool
 	// isSeeded is set once sarama may know other servers than the configured ones.
 	isSeeded atomic.Bool
 	// verified has, for each *sarama.Broker, the ConnectionNumber of its last connection that was

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/IBM/sarama"
+
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -22,6 +24,10 @@ type Cluster struct {
 	// generation rises when a dispute begins or the cluster changes. A client of an earlier generation
 	// must fetch fresh metadata before it sends anything else.
 	generation atomic.Int64
+	// unanswered has the servers that have not answered their latest survey, with its time.Time.
+	unanswered sync.Map
+	// hasWarned is set from the warning about silent bootstrap servers until one of them is used.
+	hasWarned atomic.Bool
 
 	mu sync.Mutex
 	// id is empty until a broker has named one.
@@ -35,7 +41,7 @@ type Cluster struct {
 	learnt metadata
 	// silence is the failure of the latest try of the bootstrap servers, or nil if one has answered.
 	silence error
-	// surveyed is closed when the latest periodic survey has ended, which began at surveyedAt.
+	// surveyed is closed when the latest shared survey has ended, which began at surveyedAt.
 	surveyed   <-chan struct{}
 	surveyedAt time.Time
 }
@@ -47,10 +53,11 @@ func (a Answer) contradicts(other Answer) bool {
 	return a.ClusterID != "" && other.ClusterID != "" && a.ClusterID != other.ClusterID
 }
 
-// metadata is an answer with the advertised addresses of the cluster's brokers.
+// metadata is an answer with the advertised addresses of the cluster's brokers, and some topics.
 type metadata struct {
 	Answer
 	brokers []string
+	topics  []*sarama.TopicMetadata
 }
 
 // Dispute reports whether a mismatch of cluster ids is unresolved. Once fresh answers have shown it
@@ -168,11 +175,8 @@ func (k *Cluster) fallback(bootstrapServers []string) (learnt metadata, silence 
 	return learnt, k.silence
 }
 
-// setSilence reports whether the bootstrap servers have only just stopped answering.
-func (k *Cluster) setSilence(err error) (isNew bool) {
+func (k *Cluster) setSilence(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	isNew = err != nil && k.silence == nil
 	k.silence = err
-	return isNew
 }

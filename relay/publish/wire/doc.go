@@ -17,8 +17,9 @@
 //
 // The clients of a relay share a Cluster, which has the id of the cluster in use (cluster.go).
 // Three things are compared with that id: the server from which a client bootstraps (bootstrap.go),
-// each connection to an advertised address (membership.go), and at each health check all addresses
-// of the bootstrap servers (survey.go). A broker without an id matches any.
+// each connection to an advertised address (membership.go), and the other addresses of the
+// bootstrap servers whenever a client bootstraps (survey.go). Health checks ask only the servers
+// that have not answered yet. A broker without an id matches any.
 //
 // A mismatch begins a dispute, in which no client is current. Each must bootstrap again, and ask
 // the bootstrap servers and the mismatching leaders. If those fresh answers agree, theirs is the

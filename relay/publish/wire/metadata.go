@@ -33,7 +33,6 @@ func IsLegalName(topic string) bool {
 }
 
 // DiscoverBrokers requests metadata for an invalid topic name, which returns only the brokers.
-// Without a name sarama would fetch all topics.
 func (c *Client) DiscoverBrokers(ctx context.Context) error {
 	_, err := await(ctx, c, func() (struct{}, error) { return struct{}{}, c.refreshMetadata(NoTopic) })
 	if err != nil && !IsBrokerError(err) {
@@ -90,21 +89,16 @@ type Topic struct {
 // because the other partitions are still writable.
 func (c *Client) LookUpTopics(ctx context.Context, names []string) (found map[string]*Topic, failed map[string]error) {
 	result, err := await(ctx, c, func() (lookupResult, error) { return c.lookUp(names), nil })
-	if err != nil {
-		result.failed = map[string]error{}
-		for _, name := range names {
-			result.failed[name] = err
-		}
-	}
-	for name, err := range result.failed {
-		result.failed[name] = fmt.Errorf("look up topic %q: %w", name, err)
-	}
+	failed = map[string]error{}
 	for _, name := range names {
 		delete(c.topics, name)
+		if reason := cmp.Or(err, result.failed[name]); reason != nil {
+			failed[name] = fmt.Errorf("look up topic %q: %w", name, reason)
+		}
 	}
 	maps.Copy(c.topics, result.found)
 	c.setLimits(ctx, result.found)
-	return result.found, result.failed
+	return result.found, failed
 }
 
 type lookupResult struct {
@@ -121,15 +115,13 @@ func (c *Client) lookUp(names []string) lookupResult {
 		if len(each) == 0 {
 			reason = err
 		}
-		if reason == nil || errors.Is(reason, sarama.ErrLeaderNotAvailable) {
-			var t *Topic
-			t, reason = c.partitions(name)
-			if reason == nil {
-				result.found[name] = t
-				continue
-			}
+		if reason != nil && !errors.Is(reason, sarama.ErrLeaderNotAvailable) {
+			result.failed[name] = reason
+		} else if t, err := c.partitions(name); err != nil {
+			result.failed[name] = err
+		} else {
+			result.found[name] = t
 		}
-		result.failed[name] = reason
 	}
 	return result
 }
@@ -168,27 +160,29 @@ func (c *Client) partitions(name string) (*Topic, error) {
 		replicas, _ := c.sarama.InSyncReplicas(name, partition) // Its error says that a replica is down.
 		inSync[partition] = max(1, len(replicas))
 	}
-	return &Topic{Partitions: all, Writable: writable, InSync: inSync, FetchedAt: time.Now()}, nil
+	return &Topic{Partitions: all, Writable: writable, InSync: inSync, Limit: DefaultMessageBytes, FetchedAt: time.Now()}, nil
 }
 
 // setLimits sets the size limit of each topic. Reading it needs the DescribeConfigs permission,
 // which few relays have. Without it, the default is assumed, and a batch above the real limit is
 // refused and split, which costs some requests.
 func (c *Client) setLimits(ctx context.Context, topics map[string]*Topic) {
-	for _, t := range topics {
-		t.Limit = DefaultMessageBytes
-	}
-	if c.limitsUnavailable || len(topics) == 0 {
+	if c.limitsUnavailable.Load() || len(topics) == 0 {
 		return
 	}
 	names := slices.Sorted(maps.Keys(topics))
 	limits, err := await(ctx, c, func() (map[string]int, error) { return c.fetchLimits(names) })
-	c.limitsUnavailable = err != nil
-	for name, limit := range limits {
-		if t := topics[name]; t != nil {
-			t.Limit = limit
-		}
+	c.limitsUnavailable.Store(err != nil || len(limits) == 0)
+	for name, t := range topics {
+		t.Limit = cmp.Or(limits[name], t.Limit)
 	}
+}
+
+// deniesDescribeConfigs reports whether the broker has listed the login's rights without that one.
+// Kafka logs each request that it denies, but not the rights that it leaves out of this list.
+func deniesDescribeConfigs(t *sarama.TopicMetadata) bool {
+	isListed := t.Name != NoTopic && t.TopicAuthorizedOperations > 0
+	return isListed && t.TopicAuthorizedOperations&(1<<sarama.AclOperationDescribeConfigs) == 0
 }
 
 func (c *Client) fetchLimits(names []string) (map[string]int, error) {
@@ -221,9 +215,6 @@ func (c *Client) fetchLimits(names []string) (map[string]int, error) {
 				limits[resource.Name] = limit
 			}
 		}
-	}
-	if len(limits) == 0 {
-		return nil, errors.New("the broker returned no max.message.bytes")
 	}
 	return limits, nil
 }
@@ -326,24 +317,20 @@ type ClusterIDs struct {
 func (c *Client) AskCluster(
 	ctx context.Context, broker *sarama.Broker, topics []string,
 ) (found ClusterIDs, failed map[string]error, err error) {
-	type response struct {
-		clusterID string
-		topics    []*sarama.TopicMetadata
-	}
-	got, err := await(ctx, c, func() (response, error) {
+	got, err := await(ctx, c, func() (metadata, error) {
 		if err := connected(broker); err != nil {
-			return response{}, err
+			return metadata{}, err
 		}
-		answer, described, err := requestMetadata(broker, topics)
+		answer, err := requestMetadata(broker, sarama.NewMetadataRequest(kafkaVersion, topics))
 		if err != nil {
-			return response{}, fmt.Errorf("request metadata: %w", err)
+			return metadata{}, fmt.Errorf("request metadata: %w", err)
 		}
-		return response{answer.ClusterID, described}, c.admit(broker, answer)
+		return answer, c.admit(broker, answer)
 	})
 	if err != nil {
 		return found, nil, unsentError{c.advertised(broker, err)}
 	}
-	found = ClusterIDs{ID: cmp.Or(got.clusterID, c.source.Load().ClusterID), TopicIDs: map[string][16]byte{}}
+	found = ClusterIDs{ID: cmp.Or(got.ClusterID, c.source.Load().ClusterID), TopicIDs: map[string][16]byte{}}
 	failed = map[string]error{}
 	for _, name := range topics {
 		failed[name] = sarama.ErrUnknownTopicOrPartition
@@ -361,7 +348,7 @@ func (c *Client) AskCluster(
 // ClusterID asks any broker for the id of its cluster. It is empty for a broker that names none.
 func (c *Client) ClusterID(ctx context.Context) (id string, err error) {
 	err = c.AskAnyBroker(ctx, func(broker *sarama.Broker) error {
-		found, _, err := c.AskCluster(ctx, broker, []string{NoTopic})
+		found, _, err := c.AskCluster(ctx, broker, []string{c.config.anyTopic()})
 		id = found.ID
 		return err
 	})

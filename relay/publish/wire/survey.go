@@ -12,25 +12,33 @@ import (
 	"github.com/relayfleet/relayfleet/relay/address"
 )
 
-// A survey asks every address of some servers for its cluster id, each on a new connection, because
-// an open one does not show where the address leads today.
+// A survey asks every address of some servers for its cluster id, each on a new connection. A
+// server that has answered is asked again only when a client bootstraps. Otherwise a healthy relay
+// would go back and forth between two clusters that share an address, as with weighted DNS.
 
 const (
-	// surveyEvery is the least time between two periodic surveys, each of which costs a login at every
-	// address. It is below the interval of a relay's health checks, so that each of those has one.
+	// surveyEvery is how long clients share a survey, which costs a login at every address.
 	surveyEvery = 10 * time.Second
 	// surveyGrace is how long a caller waits for further answers after the first is due. It covers
 	// servers that are about equally fast. Later answers still count when they come.
 	surveyGrace = 300 * time.Millisecond
 )
 
-// CompareServers surveys the bootstrap servers unless that was done recently, and fetches fresh
-// metadata after a mismatch. The error is a problem while fresh answers disagree.
+// CompareServers waits briefly for the latest survey, and asks the servers again that have not
+// answered it. After a mismatch, the error is a problem while fresh answers disagree.
 func (c *Client) CompareServers(ctx context.Context) error {
 	if err := c.awaitCurrent(ctx); err != nil {
 		return err
 	}
-	ended, began := c.config.recentSurvey(c.login)
+	k := c.config.Cluster
+	for _, server := range c.config.BootstrapServers {
+		if askedAt, isMissing := k.unanswered.Load(server); isMissing && time.Since(askedAt.(time.Time)) >= surveyEvery {
+			c.config.survey(c.login, []string{server}, "", k.note)
+		}
+	}
+	k.mu.Lock()
+	ended, began := k.surveyed, k.surveyedAt
+	k.mu.Unlock()
 	select {
 	case <-ended:
 	case <-time.After(time.Until(began.Add(time.Duration(c.loginTime.Load()) + surveyGrace))):
@@ -47,9 +55,8 @@ func (c *Connector) ConfirmCluster(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	ended, _ := c.config.recentSurvey(l)
 	select {
-	case <-ended:
+	case <-c.config.recentSurvey(l, ""):
 	case <-ctx.Done():
 		return ErrTimeout
 	}
@@ -59,15 +66,15 @@ func (c *Connector) ConfirmCluster(ctx context.Context, id string) error {
 	return nil
 }
 
-// recentSurvey returns the latest periodic survey, after it has started one if that is due.
-func (c Config) recentSurvey(l *login) (ended <-chan struct{}, began time.Time) {
+// recentSurvey returns the end of the latest survey, after it has started one if that is due.
+func (c Config) recentSurvey(l *login, answered string) (ended <-chan struct{}) {
 	k := c.Cluster
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if time.Since(k.surveyedAt) >= surveyEvery {
-		k.surveyed, k.surveyedAt = c.survey(l, c.BootstrapServers, k.note), time.Now()
+		k.surveyed, k.surveyedAt = c.survey(l, c.BootstrapServers, answered, k.note), time.Now()
 	}
-	return k.surveyed, k.surveyedAt
+	return k.surveyed
 }
 
 // resolveDispute asks the bootstrap servers and the suspects again, and judges their answers
@@ -75,7 +82,7 @@ func (c Config) recentSurvey(l *login) (ended <-chan struct{}, began time.Time) 
 func (c *Client) resolveDispute(own Answer, suspects []string) (generation int64, _ error) {
 	answers, judged := make(chan Answer), make(chan struct{})
 	defer close(judged)
-	ended := c.config.survey(c.login, slices.Concat(c.config.BootstrapServers, suspects), func(a Answer) {
+	ended := c.config.survey(c.login, slices.Concat(c.config.BootstrapServers, suspects), "", func(a Answer) {
 		select {
 		case answers <- a:
 		case <-judged:
@@ -104,8 +111,9 @@ func (c *Client) resolveDispute(own Answer, suspects []string) (generation int64
 }
 
 // survey calls onAnswer concurrently, for each address that answers. The channel is closed when all
-// addresses have answered or failed, except those that were already known to be silent.
-func (c Config) survey(l *login, servers []string, onAnswer func(Answer)) (ended <-chan struct{}) {
+// addresses have answered or failed, except those that were already known to be silent. The
+// server that has just answered the caller, if any, is left out unless it has several addresses.
+func (c Config) survey(l *login, servers []string, answered string, onAnswer func(Answer)) (ended <-chan struct{}) {
 	history := address.HistoryOf(c.BootstrapServers, c.Log)
 	var awaited sync.WaitGroup
 	start := func(isAwaited bool, task func()) {
@@ -116,23 +124,22 @@ func (c Config) survey(l *login, servers []string, onAnswer func(Answer)) (ended
 		}
 	}
 	for _, server := range servers {
+		c.Cluster.unanswered.Store(server, time.Now())
 		isAwaited := !history.IsSilent(server)
 		start(isAwaited, func() {
 			for _, at := range c.endpointsOf(server, l) {
 				start(isAwaited && !history.IsSilent(at.name), func() {
-					if a, err := c.askEndpoint(at, l); err == nil {
+					if at.name == answered {
+						c.Cluster.unanswered.Delete(server)
+					} else if a, err := c.askEndpoint(at, l); err == nil {
+						c.Cluster.unanswered.Delete(server)
 						onAnswer(a)
 					}
 				})
 			}
 		})
 	}
-	done := make(chan struct{})
-	go func() {
-		awaited.Wait()
-		close(done)
-	}()
-	return done
+	return endOf(&awaited)
 }
 
 // endpointsOf returns nothing for a name that cannot be resolved.
