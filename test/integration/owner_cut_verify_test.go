@@ -183,6 +183,11 @@ func TestOwnerOfASlowBrokerKeepsItsShards(t *testing.T) {
 				owner := f.startProxied(shards.Count)
 				f.startProxied(0)
 				stop := f.produceForKeys(keys)
+				// Every worker connects first. At this pace connecting takes more than half a lease, which a
+				// relay without other batches cannot tell from a hang.
+				for range 20 {
+					f.awaitReceipts(1)
+				}
 				owner.proxy.OnProduce(func(_ testnet.KafkaRequest, forward func() ([]byte, error)) ([]byte, error) {
 					time.Sleep(delay.produce)
 					return forward()
