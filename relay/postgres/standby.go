@@ -34,7 +34,7 @@ const (
 type Standbys struct {
 	// Wanted is the setting synchronous_standby_names, or empty if the server ignores it.
 	Wanted string
-	// Connected are the application names of the WAL senders. A name that the role cannot see is nil.
+	// Connected names the WAL senders, if a standby is wanted. A name that the role cannot see is nil.
 	Connected []*string
 	// Waiting are the process ids of commits that have waited longer than standbyPatience.
 	// WaitingRelays are those among them that relays have sent.

@@ -136,6 +136,21 @@ func TestServerWithoutWALSendersMissesNoStandby(t *testing.T) {
 	require.False(t, standbys.AreMissing())
 }
 
+// Aurora has functions about replication that fail when they are called.
+func TestWALSendersAreNotReadWithoutASynchronousStandby(t *testing.T) {
+	t.Parallel()
+	d := database.New(t)
+	tx, err := d.Connect(t, "postgres").Begin(t.Context())
+	require.NoError(t, err)
+	defer func() { _ = tx.Rollback(t.Context()) }()
+	database.Exec(t, tx.Conn(), `ALTER FUNCTION pg_stat_get_wal_senders RENAME TO original;
+		CREATE FUNCTION pg_catalog.pg_stat_get_wal_senders() RETURNS TABLE (pid int) STABLE LANGUAGE plpgsql
+		AS 'BEGIN RAISE feature_not_supported; END'`)
+	standbys, err := postgres.ReadStandbys(t.Context(), tx.Conn())
+	require.NoError(t, err)
+	require.False(t, standbys.AreMissing())
+}
+
 func TestSearchIsCancelledWithItsContext(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
