@@ -45,6 +45,8 @@ database: {uriFile: %s, tls: {caFile: %s}}, kafka: {bootstrapServers: ["127.0.0.
 
 	require.JSONEq(t, `{"step": "Table", "code": "PermissionDenied"}`, provision(outbox))
 	require.JSONEq(t, `{"step": "Owner", "code": "CredentialsMissing", "details": ["uri"]}`, provision(outbox, "--owner-uri-file="+filepath.Join(dir, "none")))
+	_, unread := run(t, "provision", "--config", outbox, "--create-table", "--wait=0s", "--owner-uri-file", madeUpPassword)
+	require.ErrorContains(t, unread, "--owner-uri-file: no such file")
 	require.Contains(t, provision(outbox, "--owner-uri-file="+uri("postgres", "owner")), `"SameDatabase"`)
 	for _, config := range []string{outbox, config("outbox", "ExactlyOnce")} {
 		_, err := run(t, "schema", "check", "--config", config)

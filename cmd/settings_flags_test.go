@@ -121,7 +121,7 @@ func TestOwnersLoginReplacesTheFiles(t *testing.T) {
 	t.Setenv("RELAYFLEET_DATABASE_URL", madeUpURL)
 	s, err := loadFlags(t, settingsFlags{asOwner: true}, "--config", path, "--uri-file", "/admin/uri")
 	require.NoError(t, err)
-	require.Equal(t, settings.Database{URIFile: "/admin/uri"}.WithDefaults(), s.Database)
+	require.Equal(t, settings.Database{URIFile: "/admin/uri"}.WithURIFlag("--uri-file").WithDefaults(), s.Database)
 }
 
 func TestMissingFlagsAreNamedTogether(t *testing.T) {
@@ -175,6 +175,24 @@ func TestMisplacedURIIsRefusedAndNotPrinted(t *testing.T) {
 			require.NotContains(t, text, madeUpPassword, args)
 			require.Contains(t, text, "--database-url", args)
 		}
+	}
+}
+
+func TestPasswordInPlaceOfAPathIsNotPrinted(t *testing.T) {
+	config := settingsFile(t, `{version: 2, table: {schema: public, name: outbox}, topic: orders, kafka: {bootstrapServers: ["127.0.0.1:1"]},
+database: {host: 127.0.0.1, port: 1, name: shop, username: app, passwordFile: `+madeUpPassword+`}}`)
+	const selftest = "selftest --scratch-topic scratch --owner-uri-file " + madeUpPassword
+	for command, setting := range map[string]string{
+		"schema check":                              "database.passwordFile",
+		"failed list":                               "database.passwordFile",
+		"provision --create-table --wait=0s":        "database.passwordFile",
+		"schema apply --uri-file " + madeUpPassword: "--uri-file",
+		selftest + " --database-url postgres://app@127.0.0.1:1/shop": "--owner-uri-file",
+	} {
+		text, err := run(t, append(strings.Fields(command), "--config", config)...)
+		require.Error(t, err, command)
+		require.Contains(t, text+err.Error(), setting+": no such file", command)
+		require.NotContains(t, text+err.Error(), madeUpPassword, command)
 	}
 }
 

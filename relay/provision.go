@@ -88,6 +88,7 @@ func ProvisionTable(
 // ProvisionConfig returns the connection with which ProvisionTable changes the table.
 func ProvisionConfig(s settings.Settings, ownerURIFile string) postgres.Config {
 	config := schema.AdminConfig(databaseConfig(s, ""), ownerURIFile)
+	config.Database = config.WithURIFlag("--owner-uri-file")
 	if ownerURIFile == "" {
 		config.Database = s.Database
 	}

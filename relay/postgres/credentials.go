@@ -119,24 +119,20 @@ func (c Config) readCredentials() (credentials, error) {
 	if err != nil {
 		return credentials{}, err
 	}
-	if c.URLDecidesTLS() {
-		c.TLS = filesInURL(uri) // The driver reads them itself. They are read here to notice a rotation.
-	}
 	var files secret.Reader
-	found := credentials{uri: uri, tls: files.ReadTLS(c.TLS)}
+	found := credentials{uri: uri, tls: files.ReadTLS("database.tls", c.TLS)}
+	if c.URLDecidesTLS() { // The driver reads these files itself. They are read here to notice a rotation.
+		found.tls = files.ReadNamedTLS(filesInURL(uri), "the URL's sslrootcert", "the URL's sslcert", "the URL's sslkey")
+	}
 	return found, secretProblem(files.Err())
 }
 
 // readFile reads the URI, the user name or the password from a file. It reports a failure as
 // CredentialsMissing.
-func readFile(detail, description, path string, trim func(string) string) (string, error) {
-	content, err := secret.ReadFile(path, trim)
+func readFile(detail, setting, path string, trim func(string) string) (string, error) {
+	content, err := secret.ReadFile(setting, path, trim)
 	if err != nil {
-		return "", &problem.Problem{
-			Code:    problem.CredentialsMissing,
-			Details: []string{detail},
-			Err:     fmt.Errorf("read %s: %w", description, err),
-		}
+		return "", &problem.Problem{Code: problem.CredentialsMissing, Details: []string{detail}, Err: err}
 	}
 	return content, nil
 }

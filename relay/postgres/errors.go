@@ -2,8 +2,6 @@ package postgres
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -24,18 +22,32 @@ func Classify(err error) *problem.Problem {
 	if err == nil {
 		return nil
 	}
-	if p, ok := errors.AsType[*problem.Problem](err); ok {
-		return &problem.Problem{Code: p.Code, Details: p.Details, Overload: p.Overload, Err: withExplanation(withoutConfig(err))}
+	furthest := err
+	known, isKnown := errors.AsType[*problem.Problem](err)
+	connect, isConnecting := errors.AsType[*pgconn.ConnectError](err)
+	if isConnecting { // The ConnectError itself is dropped, because its fields include the password.
+		tries := triesOf(connect)
+		slices.SortStableFunc(tries, func(a, b error) int { return progress(b) - progress(a) })
+		furthest, err = tries[0], tries[0]
+		if len(tries) > 1 { // errors.As finds the furthest try first, but its text comes last, next to the advice.
+			err = fmt.Errorf("%[2]w\n%[1]w", furthest, errors.Join(tries[1:]...))
+		}
 	}
-	isConnecting := is[*pgconn.ConnectError](err)
-	err = withExplanation(withoutConfig(err))
-	if isTooOld(err) {
+	err = withExplanation(err)
+	if isKnown {
+		return &problem.Problem{Code: known.Code, Details: known.Details, Overload: known.Overload, Err: err}
+	}
+	if isTooOld(furthest) {
 		return stepProblem(problem.DatabaseFailed, problem.DetailTooOld, err)
 	}
-	if p := connectionProblem(err); isConnecting && p != nil {
+	if secret.CertificateFault(furthest) == problem.DetailNoSubjectAltName {
+		err = fmt.Errorf("%w, or use database.tls.mode VerifyCA and no stricter sslmode", secret.ErrNoSubjectAltName)
+		return &problem.Problem{Code: problem.TLSFailed, Details: []string{problem.DetailNoSubjectAltName}, Err: err}
+	}
+	if p := connectionProblem(furthest, err); isConnecting && p != nil {
 		return p
 	}
-	if code(err) == problem.TLSFailed {
+	if code(furthest) == problem.TLSFailed {
 		return tlsProblem(err)
 	}
 	if isDiskFull(err) {
@@ -44,7 +56,7 @@ func Classify(err error) *problem.Problem {
 			Err: fmt.Errorf("%w (%s)", err, problem.DiskFullAdvice),
 		}
 	}
-	return &problem.Problem{Code: code(err), Overload: isOverload(err), Err: err}
+	return &problem.Problem{Code: code(furthest), Overload: isOverload(err), Err: err}
 }
 
 // isDiskFull says whether the server has run out of disk space. It recognizes an exceeded file
@@ -63,41 +75,13 @@ func tlsProblem(err error) *problem.Problem {
 	if detail := secret.DetailOf(err); detail != "" {
 		return &problem.Problem{Code: problem.TLSFailed, Details: []string{detail}, Err: err}
 	}
-	if lacksSubjectAltName(err) {
-		return &problem.Problem{Code: problem.TLSFailed, Details: []string{problem.DetailNoSubjectAltName}, Err: noSubjectAltNameError{err}}
-	}
 	return &problem.Problem{
 		Code: problem.TLSFailed,
 		Err:  fmt.Errorf("%w (the stricter of database.tls.mode and a URI's sslmode applies)", err),
 	}
 }
 
-// noSubjectAltNameError says that the server's certificate has no subject alternative name. It
-// replaces Go's message, which reads as if the host were wrong.
-type noSubjectAltNameError struct{ cause error }
-
-func (e noSubjectAltNameError) Unwrap() error { return e.cause }
-
-func (noSubjectAltNameError) Error() string {
-	return "the database's certificate has no subject alternative name, and a Common Name is not enough: " +
-		"reissue it with one, or use database.tls.mode VerifyCA and no stricter sslmode"
-}
-
-func lacksSubjectAltName(err error) bool {
-	mismatch, ok := errors.AsType[x509.HostnameError](err)
-	return ok && mismatch.Certificate != nil && len(mismatch.Certificate.DNSNames)+len(mismatch.Certificate.IPAddresses) == 0
-}
-
-// withoutConfig unwraps a ConnectError, whose fields include the password.
-func withoutConfig(err error) error {
-	if connect, ok := errors.AsType[*pgconn.ConnectError](err); ok {
-		return withoutTLSFallback(connect)
-	}
-	return err
-}
-
-// code returns the problem code for err. It prefers a server error to a network error: with several
-// hosts, the host that responded tells more.
+// code returns the problem code for the error of a statement, or of one try to connect.
 func code(err error) problem.Code {
 	var server *pgconn.PgError
 	switch {
@@ -113,7 +97,7 @@ func code(err error) problem.Code {
 		return problem.ReadOnly
 	case strings.Contains(err.Error(), refusedPassword):
 		return problem.TLSTooWeak
-	case isTLS(err):
+	case secret.IsTLSError(err), mentions(err, refusedTLS):
 		return problem.TLSFailed
 	case isNetwork(err), errors.Is(err, errNotPostgreSQL):
 		return problem.Unreachable
@@ -168,24 +152,6 @@ const refusedTLS = "server refused TLS connection"
 
 // refusedPassword is the driver's message when a server violates noCleartextPassword.
 const refusedPassword = `requirement "` + noCleartextPassword + `" failed`
-
-func isTLS(err error) bool {
-	var (
-		authority x509.UnknownAuthorityError
-		host      x509.HostnameError
-		invalid   x509.CertificateInvalidError
-		verify    *tls.CertificateVerificationError
-		record    tls.RecordHeaderError
-		alert     tls.AlertError
-		op        *net.OpError
-	)
-	if errors.As(err, &op) && op.Op == "remote error" {
-		return true // The server's alert, which has no type of its own.
-	}
-	isBadCertificate := errors.As(err, &authority) || errors.As(err, &host) || errors.As(err, &invalid) || errors.As(err, &verify)
-	isProtocolError := errors.As(err, &record) || errors.As(err, &alert)
-	return isBadCertificate || isProtocolError || strings.Contains(err.Error(), refusedTLS)
-}
 
 func isNetwork(err error) bool {
 	var network net.Error

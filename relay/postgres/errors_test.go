@@ -52,7 +52,7 @@ func TestClassify(t *testing.T) {
 		{server(""), problem.DatabaseFailed},
 		{pgconn.ErrReadOnlyConnection, problem.ReadOnly},
 		{x509.UnknownAuthorityError{}, problem.TLSFailed},
-		{x509.HostnameError{Certificate: &x509.Certificate{}, Host: "h"}, problem.TLSFailed},
+		{x509.HostnameError{Certificate: &x509.Certificate{DNSNames: []string{"other"}}, Host: "h"}, problem.TLSFailed},
 		{x509.CertificateInvalidError{Cert: &x509.Certificate{}}, problem.TLSFailed},
 		{&tls.CertificateVerificationError{Err: errors.New("no")}, problem.TLSFailed},
 		{tls.RecordHeaderError{Msg: "no"}, problem.TLSFailed},

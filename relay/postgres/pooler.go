@@ -119,7 +119,7 @@ func (c Config) probePooler(ctx context.Context, config *pgconn.Config, conn *pg
 	case err == nil:
 		defer func() { _ = second.Close(ctx) }()
 	case !c.pooler.wasUsed.Load(): // After one full probe, a connection may do without a second.
-		return fmt.Errorf("the pooler has no second session free, so its mode is not known; enlarge its pool: %w", withoutConfig(err))
+		return fmt.Errorf("the pooler has no second session free, so its mode is not known; enlarge its pool: %w", err)
 	}
 	var other string
 	for range poolerRounds {
@@ -144,7 +144,11 @@ func (c Config) connectSecond(ctx context.Context, config *pgconn.Config) (*pgco
 	if err := c.prepareAttempt(ctx, config); err != nil {
 		return nil, err
 	}
-	return pgconn.ConnectConfig(ctx, config)
+	conn, err := pgconn.ConnectConfig(ctx, config)
+	if connect, ok := errors.AsType[*pgconn.ConnectError](err); ok { // Its fields include the password.
+		return nil, errors.Join(triesOf(connect)...)
+	}
+	return conn, err
 }
 
 // probeOnce runs one round of the probe, and returns the backend process id of second. second may

@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -14,16 +13,37 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/secret"
 )
 
 // This file finds the step at which a connection attempt has failed, such as DNS, TCP, TLS or the
 // login. If several addresses or TLS modes were tried, the try that got furthest counts. Most steps
 // show only in the driver's error text, so tests check that wording.
 
-// connectionProblem explains why a connection attempt failed, or returns nil if it cannot tell.
-func connectionProblem(err error) *problem.Problem {
-	code := code(err)
-	if step := failedStep(code, err); step != "" {
+// stages lists where a try can end, earliest first, by its step or else by its code. Two stand
+// earlier than they occur, because they are normal beside the try that matters: a standby beside
+// the primary, and a refusal without TLS beside the try with it.
+var stages = []string{
+	problem.DetailDNS, problem.DetailTCPUnanswered, problem.DetailTCPRefused, problem.DetailHandshake, problem.DetailNotPostgreSQL,
+	string(problem.Unreachable), problem.DetailNoTLS, string(problem.TLSFailed), problem.DetailHBAWithoutTLS, string(problem.ReadOnly),
+	problem.DetailTurnedAway, problem.DetailNotAccepting, problem.DetailHBA, string(problem.TLSTooWeak),
+	string(problem.DatabaseFailed), string(problem.AuthenticationFailed),
+}
+
+// progress says how far a try has got. What stages does not list comes after the login.
+func progress(try error) int {
+	for _, stage := range []string{failedStep(code(try), try), string(code(try))} {
+		if i := slices.Index(stages, stage); i >= 0 {
+			return i
+		}
+	}
+	return len(stages)
+}
+
+// connectionProblem explains err by its furthest try, or returns nil if it cannot tell.
+func connectionProblem(furthest, err error) *problem.Problem {
+	code := code(furthest)
+	if step := failedStep(code, furthest); step != "" {
 		return stepProblem(code, step, err)
 	}
 	if code == problem.AuthenticationFailed { // It has no detail, because the operator's advice depends on the kind of login.
@@ -77,20 +97,13 @@ func networkStep(err error) string {
 }
 
 func tlsStep(err error) string {
-	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
 	switch {
-	case is[x509.UnknownAuthorityError](err):
-		return problem.DetailUnknownCA
-	case is[x509.HostnameError](err) && !lacksSubjectAltName(err):
-		return problem.DetailOtherHost
-	case isInvalid && invalid.Reason == x509.Expired:
-		return problem.DetailServerExpired
 	case is[tls.RecordHeaderError](err):
 		return problem.DetailNotPostgreSQL
 	case mentions(err, refusedTLS):
 		return problem.DetailNoTLS
 	}
-	return ""
+	return secret.CertificateFault(err)
 }
 
 // loginStep returns the detail that says why a login was refused, or "". It reads the server's
@@ -106,7 +119,7 @@ func loginStep(err error) string {
 		return problem.DetailClientCertificateUnsent
 	case mentions(err, "certificate authentication failed"):
 		return problem.DetailClientCertificateUser
-	case mentions(err, ", no encryption", ", SSL off") && !mentions(err, ", SSL encryption", ", SSL on"):
+	case mentions(err, ", no encryption", ", SSL off"):
 		return problem.DetailHBAWithoutTLS
 	case mentions(err, "pg_hba.conf"):
 		return problem.DetailHBA
@@ -130,8 +143,6 @@ func mentions(err error, texts ...string) bool {
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(err.Error(), text) })
 }
 
-// hasState says whether err contains the given SQLSTATE. It looks at the errors of all addresses,
-// whereas errors.As finds only the first.
 func hasState(err error, state string) bool { return mentions(err, "(SQLSTATE "+state+")") }
 
 // settingNames adapts the operator's status messages for a relay's log. They name fields of the

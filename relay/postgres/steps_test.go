@@ -124,15 +124,72 @@ func TestRefusedLoginNamesItsCause(t *testing.T) {
 	}
 }
 
+// refusing answers each login with an error.
+func refusing(state, message string) func(net.Conn) {
+	return func(conn net.Conn) {
+		backend := pgproto3.NewBackend(conn, conn)
+		_, _ = backend.ReceiveStartupMessage()
+		backend.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: state, Message: message})
+		_ = backend.Flush()
+	}
+}
+
+func TestFurthestOfTwoHostsDecides(t *testing.T) {
+	t.Parallel()
+	host := func(state, message string) string {
+		server := testnet.NewFakeServer(t)
+		server.Handle(refusing(state, message))
+		return server.Address()
+	}
+	// Each host gets at least as far as those before it. The driver tries no host after a 28P01.
+	hosts := []struct {
+		address             string
+		code                problem.Code
+		detail, explanation string
+	}{
+		{address: "no..name:5432"},
+		{testnet.UnusedAddress(t), problem.Unreachable, problem.DetailTCPRefused, "nothing listens"},
+		{host("57P03", "the database system is starting up"), problem.Unreachable, problem.DetailNotAccepting, "takes no logins"},
+		{host("28000", "pg_hba.conf rejects connection"), problem.AuthenticationFailed, problem.DetailHBA, "add a line"},
+		{host("53300", "too many connections for role"), problem.DatabaseFailed, problem.DetailConnectionLimit, "max_connections"},
+		{host("28000", "PAM authentication failed"), problem.AuthenticationFailed, "", "user and password come from"},
+		{host("28P01", "password authentication failed"), problem.AuthenticationFailed, "", "user and password come from"},
+	}
+	for i, further := range hosts {
+		for _, other := range hosts[:i] {
+			for _, list := range []string{other.address + "," + further.address, further.address + "," + other.address} {
+				_, err := connectByURL(t, settings.Database{}, "postgres://app:madeupword@"+list+"/shop?sslmode=disable")
+				requireStep(t, err, further.code, further.detail, further.explanation)
+				if other.explanation != further.explanation {
+					require.Regexp(t, further.address+".*"+further.explanation, err.Error(), "the advice is on the line of its host")
+				}
+				require.Equal(t, further.detail == problem.DetailConnectionLimit, postgres.Classify(err).Overload)
+			}
+		}
+	}
+}
+
+// The real server admits only TLS, so it also refuses the second try of sslmode prefer.
+func TestRealServerBesideAHostThatStartsUp(t *testing.T) {
+	t.Parallel()
+	d, starting := database.New(t), testnet.NewFakeServer(t)
+	starting.Handle(refusing("57P03", "the database system is starting up"))
+	running := d.Server.Address()
+	database.Exec(t, d.Connect(t, "postgres"), "ALTER ROLE "+d.Role+" SET default_transaction_read_only = on")
+	_, err := connectByURL(t, settings.Database{}, d.URI(d.Role))
+	requireCode(t, problem.ReadOnly, err)
+	for _, list := range []string{starting.Address() + "," + running, running + "," + starting.Address()} {
+		_, err = connectByURL(t, settings.Database{}, "postgres://"+d.Role+":madeupword@"+list+"/"+d.Name)
+		requireStep(t, err, problem.AuthenticationFailed, "", "user and password come from")
+		_, err = connectByURL(t, settings.Database{}, strings.Replace(d.URI(d.Role), running, list, 1))
+		requireStep(t, err, problem.Unreachable, problem.DetailNotAccepting, "takes no logins")
+	}
+}
+
 func TestMissingDatabaseNamesItsSetting(t *testing.T) {
 	t.Parallel()
 	server := testnet.NewFakeServer(t)
-	server.Handle(func(conn net.Conn) {
-		backend := pgproto3.NewBackend(conn, conn)
-		_, _ = backend.ReceiveStartupMessage()
-		backend.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: "3D000", Message: `database "shop" does not exist`})
-		_ = backend.Flush()
-	})
+	server.Handle(refusing("3D000", `database "shop" does not exist`))
 	_, err := connectByURL(t, settings.Database{}, "postgres://app:madeupword@"+server.Address()+"/shop?sslmode=disable")
 	requireStep(t, err, problem.DatabaseMissing, "", "named in the connection URI or the database settings")
 }

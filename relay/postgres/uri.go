@@ -28,7 +28,7 @@ func (c Config) loadURI() (string, error) {
 		return withoutDriverName(unwrapURI(secret.WithoutByteOrderMark(c.URL()))), nil
 	}
 	if c.URIFile != "" {
-		return readFile(problem.DetailURI, "connection URI", c.URIFile, unwrapURI)
+		return readFile(problem.DetailURI, "connection URI from "+c.URIFileSetting(), c.URIFile, unwrapURI)
 	}
 	user, err := c.loadUser()
 	if err != nil {
@@ -44,7 +44,7 @@ func (c Config) loadURI() (string, error) {
 func (c Config) loadUser() (_ *url.Userinfo, err error) {
 	username := c.Username
 	if username == "" {
-		username, err = readPart(problem.DetailUsername, c.UsernameFile)
+		username, err = readPart(problem.DetailUsername, "database.usernameFile", c.UsernameFile)
 		if err != nil {
 			return nil, err
 		}
@@ -52,7 +52,7 @@ func (c Config) loadUser() (_ *url.Userinfo, err error) {
 	if c.Identity != nil {
 		return url.User(username), nil
 	}
-	password, err := readPart(problem.DetailPassword, c.PasswordFile)
+	password, err := readPart(problem.DetailPassword, "database.passwordFile", c.PasswordFile)
 	return url.UserPassword(username, password), err
 }
 
@@ -69,8 +69,8 @@ func unwrapURI(text string) string {
 
 // readPart reads the user name or the password from a file. It drops only the final line break: a
 // password may begin or end with a space.
-func readPart(detail, path string) (string, error) {
-	value, err := readFile(detail, detail, path, secret.TrimLineBreak)
+func readPart(detail, setting, path string) (string, error) {
+	value, err := readFile(detail, setting, path, secret.TrimLineBreak)
 	if strings.ContainsRune(value, 0) {
 		return "", &problem.Problem{
 			Code:    problem.CredentialsInvalid,

@@ -1,9 +1,9 @@
 package postgres
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"regexp"
 	"slices"
 	"strings"
@@ -46,6 +46,9 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	}
 	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), nil)
 	if cause := errors.Unwrap(err); cause != nil {
+		if unread, ok := errors.AsType[*fs.PathError](cause); ok { // PGSSLKEY may hold the key in place of its path.
+			cause = errors.New(strings.ReplaceAll(cause.Error(), unread.Error(), unread.Err.Error()))
+		}
 		if _, fault := found.tls.Config(settings.TLSRequire); fault != nil { // The driver does not say what is wrong with a file.
 			cause = fmt.Errorf("%w; %w", cause, secretProblem(fault))
 		}
@@ -103,22 +106,24 @@ func filesInURL(url string) (files settings.TLS) {
 	return files
 }
 
-// withoutTLSFallback returns the causes of a failed connection. With sslmode prefer the driver
-// tries each address twice, with TLS and without. So withoutTLSFallback drops repeated errors, and
-// also the server's refusal of TLS, which is not why such a connection has failed.
-func withoutTLSFallback(connect *pgconn.ConnectError) error {
-	tries, isJoined := connect.Unwrap().(interface{ Unwrap() []error })
-	if !isJoined || !slices.ContainsFunc(connect.Config.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.TLSConfig == nil }) {
-		return connect.Unwrap()
-	}
-	var causes []error
-	for _, try := range tries.Unwrap() {
-		repeats := slices.ContainsFunc(causes, func(cause error) bool { return cause.Error() == try.Error() })
-		if !repeats && !strings.Contains(try.Error(), refusedTLS) {
-			causes = append(causes, try)
+// triesOf returns the errors of a failed connection, at least one. With sslmode prefer the driver
+// tries each address twice, with TLS and without. So triesOf drops repeated errors, and also the
+// server's refusal of TLS, which is not why such a connection has failed.
+func triesOf(connect *pgconn.ConnectError) (tries []error) {
+	isTLSOptional := slices.ContainsFunc(connect.Config.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.TLSConfig == nil })
+	if joined, ok := connect.Unwrap().(interface{ Unwrap() []error }); ok {
+		for _, try := range joined.Unwrap() {
+			repeats := slices.ContainsFunc(tries, func(earlier error) bool { return earlier.Error() == try.Error() })
+			fallsBack := isTLSOptional && mentions(try, refusedTLS)
+			if !repeats && !fallsBack {
+				tries = append(tries, try)
+			}
 		}
 	}
-	return cmp.Or(errors.Join(causes...), connect.Unwrap())
+	if len(tries) == 0 {
+		return []error{connect.Unwrap()}
+	}
+	return tries
 }
 
 // checkURL reports a URL from the command line that can never work. Unlike a file, it cannot be

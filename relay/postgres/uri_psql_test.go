@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/authority"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // connectByURL reports whether the connection is encrypted.
@@ -154,4 +155,18 @@ func TestURIFileMayHaveAByteOrderMarkAndQuotes(t *testing.T) {
 		require.NoError(t, os.WriteFile(config.URIFile, []byte(content), 0o600))
 		require.NoError(t, database.Open(t, config).Pool().Ping(t.Context()), "form %d", i)
 	}
+}
+
+func TestSecretInPlaceOfAPathOfTheURLIsNotQuoted(t *testing.T) {
+	requireNamed := func(name, query string) {
+		_, err := connectByURL(t, settings.Database{}, "postgres://app@"+testnet.UnusedAddress(t)+"/shop?sslmode=require"+query)
+		require.ErrorContains(t, err, name+": no such file")
+		require.NotContains(t, err.Error(), "madeupword")
+	}
+	for _, name := range []string{"sslrootcert", "sslcert", "sslkey"} {
+		requireNamed(name, "&"+name+"=madeupword")
+	}
+	t.Setenv("PGSSLCERT", "madeupword")
+	t.Setenv("PGSSLKEY", "madeupword")
+	requireNamed("sslkey", "")
 }

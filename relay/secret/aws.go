@@ -153,11 +153,8 @@ type podToken string
 func (t podToken) GetIdentityToken() ([]byte, error) { return []byte(t), nil }
 
 func readPodToken(variable string) (podToken, error) {
-	text, err := readText(os.Getenv(variable))
-	if err != nil {
-		return "", fmt.Errorf("read %s: %w", variable, err)
-	}
-	return podToken(strings.TrimSpace(text)), nil
+	text, err := readText(variable, os.Getenv(variable))
+	return podToken(strings.TrimSpace(text)), err
 }
 
 var awsErrorCode = regexp.MustCompile(`^[A-Za-z]+$`)

@@ -17,8 +17,8 @@ const (
 // fetchFromAzure gets a token for Azure Database for PostgreSQL from Microsoft Entra. The pod's
 // token takes the place of a client secret (RFC 7523). The instance metadata service is not asked,
 // because it gives out the node's identities.
-func fetchFromAzure(ctx context.Context, identity settings.AzureIdentity, caFile string) (CloudCredentials, error) {
-	exchange, err := newTokenExchange(identity.TokenFile, caFile)
+func fetchFromAzure(ctx context.Context, identity settings.AzureIdentity, caFile string, service Service) (CloudCredentials, error) {
+	exchange, err := newTokenExchange(service, "azure", identity.TokenFile, caFile)
 	if err != nil {
 		return CloudCredentials{}, err
 	}

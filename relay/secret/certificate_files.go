@@ -19,8 +19,8 @@ import (
 // pemFile is a file that should hold PEM.
 type pemFile struct{ path, content string }
 
-func (r *Reader) readPEM(detail, path string) pemFile {
-	return pemFile{path, r.read(detail, path, strings.TrimSpace)}
+func (r *Reader) readPEM(detail, setting, path string) pemFile {
+	return pemFile{path, r.read(detail, setting, path, strings.TrimSpace)}
 }
 
 func fileProblem(files, fault string, details ...string) error {

@@ -51,7 +51,7 @@ func (f certificateFolder) load(t *testing.T, replaced map[string]string) *probl
 		return filepath.Join(string(f), role)
 	}
 	var r Reader
-	files := r.ReadTLS(settings.TLS{CAFile: path("ca"), CertificateFile: path("certificate"), PrivateKeyFile: path("key")})
+	files := r.ReadTLS("tls", settings.TLS{CAFile: path("ca"), CertificateFile: path("certificate"), PrivateKeyFile: path("key")})
 	require.NoError(t, r.Err())
 	_, err := files.Config(settings.TLSVerifyFull)
 	p, _ := errors.AsType[*problem.Problem](err)

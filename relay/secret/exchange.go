@@ -26,17 +26,14 @@ type tokenExchange struct {
 
 // newTokenExchange reads the token and CA files. Each exchange reads them again, because the
 // kubelet rotates them.
-func newTokenExchange(tokenFile, caFile string) (tokenExchange, error) {
-	token, err := ReadFile(tokenFile, strings.TrimSpace)
-	if err != nil {
-		return tokenExchange{}, identityProblem(problem.CredentialsMissing, fmt.Errorf("read the service account's token: %w", err))
-	}
+func newTokenExchange(service Service, provider, tokenFile, caFile string) (tokenExchange, error) {
+	token, err := ReadFile(string(service)+"."+provider+".tokenFile", tokenFile, strings.TrimSpace)
 	var ca string
-	if caFile != "" {
-		ca, err = ReadFile(caFile, strings.TrimSpace)
-		if err != nil {
-			return tokenExchange{}, identityProblem(problem.CredentialsMissing, fmt.Errorf("read the provider's CA: %w", err))
-		}
+	if err == nil && caFile != "" {
+		ca, err = ReadFile(string(service)+".caFile", caFile, strings.TrimSpace)
+	}
+	if err != nil {
+		return tokenExchange{}, identityProblem(problem.CredentialsMissing, err)
 	}
 	tlsConfig, err := trusting(problem.DetailIdentity, pemFile{caFile, ca})
 	if err != nil {

@@ -19,18 +19,19 @@ type Reader struct {
 }
 
 // Read returns the content of a file, or "" if the path is empty or the file is missing. detail
-// labels the file in errors and reports, such as problem.DetailPassword. Read drops the final line
-// break that editors and kubectl add. It keeps spaces, because a password may begin or end with
-// one.
-func (r *Reader) Read(detail, path string) string { return r.read(detail, path, TrimLineBreak) }
+// labels the file in reports, and setting in errors. Read drops the final line break that editors
+// and kubectl add. It keeps spaces, because a password may begin or end with one.
+func (r *Reader) Read(detail, setting, path string) string {
+	return r.read(detail, setting, path, TrimLineBreak)
+}
 
-func (r *Reader) read(detail, path string, trim func(string) string) string {
+func (r *Reader) read(detail, setting, path string, trim func(string) string) string {
 	if path == "" {
 		return ""
 	}
-	content, err := ReadFile(path, trim)
+	content, err := ReadFile(setting, path, trim)
 	if err != nil {
-		r.details, r.errs = append(r.details, detail), append(r.errs, fmt.Errorf("read %s: %w", detail, err))
+		r.details, r.errs = append(r.details, detail), append(r.errs, err)
 	}
 	return content
 }
@@ -45,11 +46,11 @@ func (r *Reader) Err() error {
 
 // ReadFile reads one credential file, and passes its text to trim. It is an error if nothing is
 // left.
-func ReadFile(path string, trim func(string) string) (string, error) {
-	text, err := readText(path)
+func ReadFile(setting, path string, trim func(string) string) (string, error) {
+	text, err := readText(setting, path)
 	text = trim(text)
 	if err == nil && text == "" {
-		err = fmt.Errorf("%s is empty", path)
+		err = fmt.Errorf("read %s: %s is empty", setting, path)
 	}
 	return text, err
 }
@@ -57,22 +58,15 @@ func ReadFile(path string, trim func(string) string) (string, error) {
 // TrimLineBreak removes the line breaks at the end of a text.
 func TrimLineBreak(text string) string { return strings.TrimRight(text, "\r\n") }
 
-func readText(path string) (string, error) {
+// readText names the setting in its error, and never the path: a user may have typed the secret
+// itself there, and no rule can tell a password from a path.
+func readText(setting, path string) (string, error) {
 	data, err := os.ReadFile(path) //nolint:gosec // The operator, the platform or the user chooses the path.
-	if err != nil && isPEM(path) { // The error quotes the path, which may be a private key.
-		return "", errPEMAsPath
-	}
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("read %s: %w (it takes the path of a file; its value is not shown, in case that is the secret itself)",
+			setting, errors.Unwrap(err))
 	}
 	return WithoutByteOrderMark(string(data)), nil
-}
-
-var errPEMAsPath = errors.New("the setting holds PEM, but takes the path of a file: save the PEM in a file, and name that")
-
-// isPEM reports whether a text contains PEM, either plain or in Base64 as in a Kubernetes Secret.
-func isPEM(text string) bool {
-	return strings.Contains(text, "-----BEGIN") || strings.Contains(text, "LS0tLS1CRUdJT")
 }
 
 // WithoutByteOrderMark removes the mark that editors on Windows put in front of a text. It also

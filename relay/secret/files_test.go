@@ -35,9 +35,9 @@ func TestEveryKindOfFileIsReadAsEditorsSaveIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			file := func(text string) string { return write(t, filepath.Join(t.TempDir(), "file"), save(text)) }
 			var r Reader
-			require.Equal(t, " pässword ", r.Read(problem.DetailPassword, file(" pässword ")))
+			require.Equal(t, " pässword ", r.Read(problem.DetailPassword, "setting", file(" pässword ")))
 
-			files := r.ReadTLS(settings.TLS{CAFile: file(string(ca.PEM())), CertificateFile: file(string(own.Certificate)), PrivateKeyFile: file(string(own.Key))})
+			files := r.ReadTLS("tls", settings.TLS{CAFile: file(string(ca.PEM())), CertificateFile: file(string(own.Certificate)), PrivateKeyFile: file(string(own.Key))})
 			config, err := files.Config(settings.TLSVerifyFull)
 			require.NoError(t, err)
 			require.Len(t, config.Certificates, 1)
@@ -53,7 +53,7 @@ func TestEveryKindOfFileIsReadAsEditorsSaveIt(t *testing.T) {
 			require.EqualValues(t, "a.b.c", token)
 			require.NoError(t, r.Err())
 
-			r.Read(problem.DetailToken, file(""))
+			r.Read(problem.DetailToken, "setting", file(""))
 			require.ErrorContains(t, r.Err(), "is empty")
 		})
 	}
@@ -62,9 +62,9 @@ func TestEveryKindOfFileIsReadAsEditorsSaveIt(t *testing.T) {
 func TestOneProblemNamesAllMissingFiles(t *testing.T) {
 	dir := t.TempDir()
 	var r Reader
-	r.ReadTLS(settings.TLS{CAFile: write(t, filepath.Join(dir, "blank"), " \n")})
-	r.Read(problem.DetailUsername, "")
-	r.Read(problem.DetailPassword, filepath.Join(dir, "absent"))
+	r.ReadTLS("tls", settings.TLS{CAFile: write(t, filepath.Join(dir, "blank"), " \n")})
+	r.Read(problem.DetailUsername, "setting", "")
+	r.Read(problem.DetailPassword, "setting", filepath.Join(dir, "absent"))
 	var missing *problem.Problem
 	require.ErrorAs(t, r.Err(), &missing)
 	require.Equal(t, problem.CredentialsMissing, missing.Code)
@@ -78,7 +78,7 @@ func TestKeyInPlaceOfItsPathIsNotQuoted(t *testing.T) {
 	require.NoError(t, err)
 	for _, key := range []string{string(own.Key), base64.StdEncoding.EncodeToString(own.Key)} {
 		var r Reader
-		r.ReadTLS(settings.TLS{PrivateKeyFile: key})
+		r.ReadTLS("tls", settings.TLS{PrivateKeyFile: key})
 		require.ErrorContains(t, r.Err(), "takes the path of a file")
 		require.NotContains(t, r.Err().Error(), key[30:60])
 	}

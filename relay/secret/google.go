@@ -27,7 +27,7 @@ const (
 // the Google service account. The metadata server is not asked, because on a node pool without
 // workload identity it gives out the node's token.
 func fetchFromGoogle(ctx context.Context, identity settings.GoogleIdentity, caFile string, service Service) (CloudCredentials, error) {
-	exchange, err := newTokenExchange(identity.TokenFile, caFile)
+	exchange, err := newTokenExchange(service, "google", identity.TokenFile, caFile)
 	if err != nil {
 		return CloudCredentials{}, err
 	}

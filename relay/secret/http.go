@@ -190,15 +190,17 @@ type httpHeader struct{ name, value string }
 func (c HTTPConfig) readFiles() (found httpFiles, _ error) {
 	var r Reader
 	if t := c.TLS; t != nil {
-		found.tls = r.ReadTLS(settings.TLS{CAFile: t.CAFile, CertificateFile: t.CertificateFile, PrivateKeyFile: t.PrivateKeyFile})
+		paths := settings.TLS{CAFile: t.CAFile, CertificateFile: t.CertificateFile, PrivateKeyFile: t.PrivateKeyFile}
+		found.tls = r.ReadTLS(c.Section+".tls", paths)
 	}
 	if a := c.Authentication; a != nil {
-		found.username = cmp.Or(r.Read(problem.DetailUsername, a.UsernameFile), a.Username)
-		found.password = r.Read(problem.DetailPassword, a.PasswordFile)
-		found.token = r.Read(problem.DetailToken, a.TokenFile)
+		found.username = cmp.Or(r.Read(problem.DetailUsername, c.Section+".authentication.usernameFile", a.UsernameFile), a.Username)
+		found.password = r.Read(problem.DetailPassword, c.Section+".authentication.passwordFile", a.PasswordFile)
+		found.token = r.Read(problem.DetailToken, c.Section+".authentication.tokenFile", a.TokenFile)
 	}
 	for i, h := range c.Headers {
-		found.headers[i] = httpHeader{h.Name, cmp.Or(r.Read(problem.HeaderDetail(i), h.ValueFile), h.Value)}
+		setting := fmt.Sprintf("%s.headers[%d].valueFile", c.Section, i)
+		found.headers[i] = httpHeader{h.Name, cmp.Or(r.Read(problem.HeaderDetail(i), setting, h.ValueFile), h.Value)}
 	}
 	return found, r.Err()
 }

@@ -2,7 +2,6 @@ package secret
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
@@ -74,14 +73,14 @@ func (t stepTransport) explain(step httpStep, target *url.URL, err error) error 
 
 func (t stepTransport) explainHandshake(err error) error {
 	advice, detail := "the server is set in "+t.settings.url, ""
-	switch {
+	switch fault := CertificateFault(err); {
 	case errors.As(err, new(tls.RecordHeaderError)):
 		advice, detail = "the port does not answer with TLS: check the scheme and port in "+t.settings.url, problem.DetailHTTPWithoutTLS
-	case errors.As(err, new(x509.UnknownAuthorityError)):
+	case fault == problem.DetailUnknownCA:
 		advice, detail = "the relay does not trust the server's certificate: set its CA in "+t.settings.tls, problem.DetailHTTPUnknownCA
-	case LacksSubjectAltName(err):
+	case fault == problem.DetailNoSubjectAltName:
 		advice, detail = ErrNoSubjectAltName.Error(), problem.DetailHTTPOtherHost
-	case errors.As(err, new(x509.HostnameError)):
+	case fault == problem.DetailOtherHost:
 		advice, detail = "use a host in "+t.settings.url+" that the server's certificate names", problem.DetailHTTPOtherHost
 	case errors.As(err, new(*tls.CertificateVerificationError)):
 		advice, detail = "this is about the certificate of the server in "+t.settings.url, problem.DetailHTTPCertificate

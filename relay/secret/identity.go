@@ -24,10 +24,10 @@ type Identity struct{ cache *cache[CloudCredentials] }
 // that for Kafka.
 type Service string
 
-// The services that accept a cloud identity.
+// The services that accept a cloud identity. Each value is the path of that identity's settings.
 const (
-	ForDatabase Service = "database"
-	ForKafka    Service = "kafka"
+	ForDatabase Service = "database.identity"
+	ForKafka    Service = "kafka.authentication.identity"
 )
 
 // NewIdentity chooses the provider that the settings name. It returns nil for nil, and sends no
@@ -39,7 +39,7 @@ func NewIdentity(i *settings.Identity, service Service) *Identity {
 	return newIdentity(func(ctx context.Context) (CloudCredentials, error) {
 		switch {
 		case i.Azure != nil:
-			return fetchFromAzure(ctx, *i.Azure, i.CAFile)
+			return fetchFromAzure(ctx, *i.Azure, i.CAFile, service)
 		case i.Google != nil:
 			return fetchFromGoogle(ctx, *i.Google, i.CAFile, service)
 		default:

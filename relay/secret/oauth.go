@@ -36,8 +36,8 @@ type OAuthFiles struct{ clientSecret, ca string }
 // ReadOAuth reads the files that the settings name.
 func (r *Reader) ReadOAuth(c settings.OAuth) OAuthFiles {
 	return OAuthFiles{
-		clientSecret: r.Read(problem.DetailClientSecret, c.ClientSecretFile),
-		ca:           r.read(problem.DetailTokenCA, c.CAFile, strings.TrimSpace),
+		clientSecret: r.Read(problem.DetailClientSecret, oauthSection+".clientSecretFile", c.ClientSecretFile),
+		ca:           r.readPEM(problem.DetailTokenCA, oauthSection+".caFile", c.CAFile).content,
 	}
 }
 

@@ -14,12 +14,17 @@ import (
 // TLSFiles is the content of the files of one TLS configuration, in PEM. Each may be empty.
 type TLSFiles struct{ ca, certificate, key pemFile }
 
-// ReadTLS reads the files that the settings name.
-func (r *Reader) ReadTLS(t settings.TLS) TLSFiles {
+// ReadTLS reads the files that a section of the settings names, such as "kafka.tls".
+func (r *Reader) ReadTLS(section string, t settings.TLS) TLSFiles {
+	return r.ReadNamedTLS(t, section+".caFile", section+".certificateFile", section+".privateKeyFile")
+}
+
+// ReadNamedTLS is ReadTLS for settings that have other names.
+func (r *Reader) ReadNamedTLS(t settings.TLS, ca, certificate, key string) TLSFiles {
 	return TLSFiles{
-		ca:          r.readPEM(problem.DetailCA, t.CAFile),
-		certificate: r.readPEM(problem.DetailCertificate, t.CertificateFile),
-		key:         r.readPEM(problem.DetailKey, t.PrivateKeyFile),
+		ca:          r.readPEM(problem.DetailCA, ca, t.CAFile),
+		certificate: r.readPEM(problem.DetailCertificate, certificate, t.CertificateFile),
+		key:         r.readPEM(problem.DetailKey, key, t.PrivateKeyFile),
 	}
 }
 
@@ -102,30 +107,33 @@ func RequireInstanceCA(config *tls.Config) {
 
 // IsTLSError reports whether a certificate, an alert or a peer without TLS has caused err.
 func IsTLSError(err error) bool {
-	var (
-		record    tls.RecordHeaderError
-		alert     tls.AlertError
-		verify    *tls.CertificateVerificationError
-		authority x509.UnknownAuthorityError
-		host      x509.HostnameError
-		invalid   x509.CertificateInvalidError
-		op        *net.OpError
-	)
-	if errors.As(err, &op) && op.Op == "remote error" {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" {
 		return true // A TLS alert from the peer has no exported type.
 	}
-	return errors.As(err, &record) || errors.As(err, &alert) || errors.As(err, &verify) ||
-		errors.As(err, &authority) || errors.As(err, &host) || errors.As(err, &invalid)
+	isProtocolError := errors.As(err, new(tls.RecordHeaderError)) || errors.As(err, new(tls.AlertError))
+	isInvalid := errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, new(x509.CertificateInvalidError))
+	return isProtocolError || isInvalid || CertificateFault(err) != ""
 }
 
-// ErrNoSubjectAltName replaces an error for which LacksSubjectAltName is true. Go's message reads
-// as if the host were wrong.
+// ErrNoSubjectAltName replaces the error for a certificate that has only a Common Name. Go's
+// message reads as if the host were wrong.
 var ErrNoSubjectAltName = errors.New("the server's certificate has no subject alternative name, " +
 	"and a Common Name is not enough: reissue it with one")
 
-// LacksSubjectAltName reports whether a server was refused because its certificate has only a
-// Common Name.
-func LacksSubjectAltName(err error) bool {
-	mismatch, ok := errors.AsType[x509.HostnameError](err)
-	return ok && mismatch.Certificate != nil && len(mismatch.Certificate.DNSNames)+len(mismatch.Certificate.IPAddresses) == 0
+// CertificateFault says why the relay has refused the certificate of a server of any kind. It
+// returns "" for a rare reason, and for any other error.
+func CertificateFault(err error) (detail string) {
+	mismatch, isMismatch := errors.AsType[x509.HostnameError](err)
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+	switch {
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return problem.DetailUnknownCA
+	case mismatch.Certificate != nil && len(mismatch.Certificate.DNSNames)+len(mismatch.Certificate.IPAddresses) == 0:
+		return problem.DetailNoSubjectAltName
+	case isMismatch:
+		return problem.DetailOtherHost
+	case isInvalid && invalid.Reason == x509.Expired:
+		return problem.DetailServerExpired
+	}
+	return ""
 }

@@ -6,7 +6,6 @@ import (
 	"embed"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/relay/secret"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -60,13 +60,13 @@ func openOwner(config postgres.Config, uriFile string) (*postgres.DB, error) {
 	case settings.LooksLikeURI(uriFile):
 		return nil, errors.New("--owner-uri-file takes the path of a file, not a URI")
 	case config.URL() == "":
-		config.Database = schema.AdminConfig(config, uriFile).Database
+		config.Database = schema.AdminConfig(config, uriFile).WithURIFlag("--owner-uri-file")
 	default: // The fleet's URL would win over a file.
-		uri, err := os.ReadFile(uriFile)
+		uri, err := secret.ReadFile("--owner-uri-file", uriFile, strings.TrimSpace)
 		if err != nil {
 			return nil, err
 		}
-		config.Database = schema.AdminConfig(config, uriFile).WithURL(string(uri))
+		config.Database = schema.AdminConfig(config, uriFile).WithURL(uri)
 	}
 	return postgres.Open(config)
 }

@@ -1,6 +1,9 @@
 package settings
 
-import "regexp"
+import (
+	"cmp"
+	"regexp"
+)
 
 // Database says how to reach the outbox.
 type Database struct {
@@ -33,6 +36,8 @@ type Database struct {
 	// url is the value of --database-url. It may hold a password, so it is never written to a file,
 	// and is a pointer so that printing the struct does not show it.
 	url *string
+	// uriFlag is the flag that has set URIFile, if any.
+	uriFlag string
 }
 
 // Pooling is the mode of a connection pooler in front of the database.
@@ -268,6 +273,15 @@ func (d Database) URL() string {
 	return *d.url
 }
 
+// WithURIFlag returns d with the name of the flag that has set its URIFile.
+func (d Database) WithURIFlag(flag string) Database {
+	d.uriFlag = flag
+	return d
+}
+
+// URIFileSetting names the flag or the key that has set URIFile, for error messages.
+func (d Database) URIFileSetting() string { return cmp.Or(d.uriFlag, "database.uriFile") }
+
 // URLDecidesTLS reports whether TLS is left to the URL's own parameters.
 func (d Database) URLDecidesTLS() bool { return d.url != nil && d.TLS == TLS{} }
 
@@ -279,7 +293,7 @@ var connectionString = regexp.MustCompile(`(?i)://|^[^/]*:([^/\\][^/]*)?@|^\W*po
 // because it may contain a password.
 func LooksLikeURI(text string) bool { return connectionString.MatchString(text) }
 
-// fileName refuses a URI, because the error of opening it as a file would show its password.
+// fileName refuses a URI, so that the relay does not wait for a file of that name to appear.
 func (p *problems) fileName(path, value string) {
 	p.check(!LooksLikeURI(value), path,
 		"must be the path of a file, not a URI: write the value into a file, or give a database's URI with --database-url")

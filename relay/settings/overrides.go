@@ -43,7 +43,7 @@ func WithoutFile(o Overrides) (Settings, error) {
 func (o Overrides) complete(s Settings) (Settings, error) {
 	switch d := s.Database; {
 	case o.URIFile != "":
-		s.Database = Database{URIFile: o.URIFile, TLS: d.TLS, Pooling: d.Pooling}
+		s.Database = Database{URIFile: o.URIFile, uriFlag: "--uri-file", TLS: d.TLS, Pooling: d.Pooling}
 	case o.DatabaseURL != "":
 		s.Database = Database{TLS: d.TLS, Pooling: d.Pooling}.WithURL(o.DatabaseURL)
 	}

@@ -57,7 +57,7 @@ func (p *problems) database(d Database) {
 	if d.Identity != nil {
 		p.databaseIdentity(*d.Identity, d.TLS)
 	}
-	p.fileName("database.uriFile", d.URIFile)
+	p.fileName(d.URIFileSetting(), d.URIFile)
 	p.fileName("database.usernameFile", d.UsernameFile)
 	p.fileName("database.passwordFile", d.PasswordFile)
 	if !d.URLDecidesTLS() {

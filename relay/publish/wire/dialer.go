@@ -297,7 +297,7 @@ func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, addres
 		return alertConn{secure, client}, nil
 	}
 	_ = conn.Close()
-	if secret.LacksSubjectAltName(err) {
+	if secret.CertificateFault(err) == problem.DetailNoSubjectAltName {
 		cause := fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", secret.ErrNoSubjectAltName)
 		return nil, problem.WithCode(problem.TLSFailed, cause, problem.DetailNoSubjectAltName)
 	}

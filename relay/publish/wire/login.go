@@ -34,12 +34,12 @@ type fileContents struct {
 func (c Config) readFiles() (found fileContents, _ error) {
 	var r secret.Reader
 	if c.TLS != nil {
-		found.tls = r.ReadTLS(*c.TLS)
+		found.tls = r.ReadTLS("kafka.tls", *c.TLS)
 	}
 	if a := c.Authentication; a != nil {
-		found.username = cmp.Or(r.Read(problem.DetailUsername, a.UsernameFile), a.Username)
-		found.password = r.Read(problem.DetailPassword, a.PasswordFile)
-		found.token = r.Read(problem.DetailToken, a.TokenFile)
+		found.username = cmp.Or(r.Read(problem.DetailUsername, "kafka.authentication.usernameFile", a.UsernameFile), a.Username)
+		found.password = r.Read(problem.DetailPassword, "kafka.authentication.passwordFile", a.PasswordFile)
+		found.token = r.Read(problem.DetailToken, "kafka.authentication.tokenFile", a.TokenFile)
 		if a.OAuth != nil {
 			found.oauth = r.ReadOAuth(*a.OAuth)
 		}

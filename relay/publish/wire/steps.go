@@ -2,7 +2,6 @@ package wire
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -12,6 +11,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/secret"
 )
 
 // This file names the step at which a connection has failed, and the setting that governs it. An
@@ -45,14 +45,17 @@ var adviceOnAnswers = []advice{
 	{problem.TLSFailed, is(errTLSRequired), problem.DetailBrokerNeedsTLS, "set kafka.tls, or use a port without TLS"},
 	{problem.TLSFailed, isPlaintextAnswer, problem.DetailBrokerWithoutTLS, "the port does not use TLS: " + useTLSPort},
 	{
-		problem.TLSFailed, has[x509.UnknownAuthorityError], problem.DetailBrokerCA,
+		problem.TLSFailed, hasCertificateFault(problem.DetailUnknownCA), problem.DetailBrokerCA,
 		"put the CA of the broker's certificate into kafka.tls.caFile (caFrom in an OutboxRelay)",
 	},
 	{
-		problem.TLSFailed, has[x509.HostnameError], problem.DetailBrokerName,
+		problem.TLSFailed, hasCertificateFault(problem.DetailOtherHost), problem.DetailBrokerName,
 		"use a name that the broker's certificate covers, reissue it for this one, or set kafka.tls.mode to VerifyCA",
 	},
-	{problem.TLSFailed, isExpired, problem.DetailBrokerExpired, "renew the broker's certificate or its CA, or correct the clock"},
+	{
+		problem.TLSFailed, hasCertificateFault(problem.DetailServerExpired), problem.DetailBrokerExpired,
+		"renew the broker's certificate or its CA, or correct the clock",
+	},
 	{problem.BrokerFailed, is(errNoMetadata), problem.DetailControllerPort, "a KRaft controller's port does that: " + useBrokerPort},
 	{
 		problem.Unreachable, isUnknownAdvertisedName, problem.DetailAdvertised,
@@ -123,9 +126,8 @@ func isUnknownAdvertisedName(err error) bool {
 	return ok && lookup.IsNotFound && errors.Is(err, errAdvertised)
 }
 
-func isExpired(err error) bool {
-	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
-	return ok && invalid.Reason == x509.Expired
+func hasCertificateFault(fault string) func(error) bool {
+	return func(err error) bool { return secret.CertificateFault(err) == fault }
 }
 
 // rewordedError has another text than the error that it wraps.
