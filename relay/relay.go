@@ -202,6 +202,7 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		Capabilities:        r.table.Capabilities(),
 		CheckDatabase:       r.checkDatabase,
 		CheckBroker:         r.checkBroker,
+		BrokerAnsweredAt:    r.kafkaCluster.AnsweredAt,
 		CheckOwnership:      r.keepTable,
 		CheckOwnershipEvery: r.ownership.KeepEvery(),
 		Diagnose:            Diagnose,

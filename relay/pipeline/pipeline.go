@@ -29,6 +29,8 @@ type Config struct {
 	// CheckDatabase and CheckBroker are health checks. A tripped circuit breaker is reset when its
 	// check passes.
 	CheckDatabase, CheckBroker Check
+	// BrokerAnsweredAt tells a slow broker from a path that hangs. It may be nil.
+	BrokerAnsweredAt func() time.Time
 	// CheckOwnership acquires or confirms the fleet's ownership of the table. nil skips ownership.
 	CheckOwnership Check
 	// CheckOwnershipEvery must fit several times into the idle timeout of the session that holds the
@@ -107,6 +109,9 @@ func New(c Config) *Pipeline {
 	c.Grace = cmp.Or(c.Grace, defaultGrace)
 	c.MaxBytes = cmp.Or(c.MaxBytes, defaultMaxBytes)
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
+	if c.BrokerAnsweredAt == nil {
+		c.BrokerAnsweredAt = func() time.Time { return time.Time{} }
+	}
 	c.Observer = Observers(c.Observer)
 	p := &Pipeline{
 		config: c, observe: c.Observer,

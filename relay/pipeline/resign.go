@@ -114,12 +114,18 @@ func (p *Pipeline) resignIfUnanswered(ctx context.Context, leased *leasedBatch, 
 // checkOverdue checks the broker once, in the last seconds of the tolerated silence. It runs beside
 // the renewal of the lease, and ends with it. On connections that hang, the send itself fails only
 // after several timeouts in a row, whose sum depends on the number of brokers.
+//
+// A broker that answers slowly would fail the check too, because that takes several requests. So
+// while answers arrive, the check waits for the batch's first deadline.
 func (p *Pipeline) checkOverdue(ctx context.Context, leased *leasedBatch) {
 	if _, isByShard := p.config.Store.(ShardStore); !isByShard {
 		return
 	}
 	checkAfter := toleratedSilence(leased.batch.Lease) - overdueCheckTimeout
-	untilCheck := func() time.Duration { return checkAfter - p.acknowledgements.silenceSince(leased.batch.Started) }
+	untilCheck := func() time.Duration {
+		untilUnanswered := min(shortestSilence-time.Since(p.config.BrokerAnsweredAt()), time.Until(deadline(leased.batch)))
+		return max(checkAfter-p.acknowledgements.silenceSince(leased.batch.Started), untilUnanswered)
+	}
 	for untilCheck() > 0 {
 		if err := job.SleepExactly(ctx, untilCheck()); err != nil {
 			return

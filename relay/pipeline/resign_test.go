@@ -90,7 +90,7 @@ var leases = []time.Duration{10 * time.Second, 30 * time.Second, 120 * time.Seco
 
 // startTwoBatches runs a relay beside a spare until the test ends. It claims the batches "0" and
 // "10" at once, and every health check from then on gets the reply check.
-func startTwoBatches(t *testing.T, lease, maxClaim time.Duration, r replies, check reply) *fakeShardStore {
+func startTwoBatches(t *testing.T, lease, maxClaim time.Duration, r replies, check reply, changes ...func(*Config)) *fakeShardStore {
 	t.Helper()
 	begin := time.Now()
 	f, store := newShardFixture(20, 2, func(c *Config) {
@@ -103,6 +103,9 @@ func startTwoBatches(t *testing.T, lease, maxClaim time.Duration, r replies, che
 				return errSilent
 			}
 			return check.err
+		}
+		for _, change := range changes {
+			change(c)
 		}
 	})
 	store.hasSpare, store.lease = true, lease
@@ -139,6 +142,22 @@ func TestRelayWhosePathHangsResignsUnderAnyLease(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+func TestCheckWaitsForTheDeadlineWhileTheBrokerAnswers(t *testing.T) {
+	endless := reply{after: time.Hour}
+	for _, lease := range leases {
+		synctest.Test(t, func(t *testing.T) {
+			resignsAt := deadline(event.Batch{Started: time.Now(), Lease: lease}).Add(overdueCheckTimeout)
+			store := startTwoBatches(t, lease, 4*lease, replies{"0": endless, "10": endless}, endless, func(c *Config) {
+				c.BrokerAnsweredAt = func() time.Time { return time.Now().Add(-4 * time.Second) }
+			})
+			time.Sleep(time.Until(resignsAt) - 10*time.Millisecond)
+			require.Zero(t, store.resignations.Load(), lease)
+			time.Sleep(20 * time.Millisecond)
+			require.EqualValues(t, 1, store.resignations.Load(), lease)
+		})
 	}
 }
 

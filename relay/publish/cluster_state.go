@@ -2,6 +2,7 @@ package publish
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
@@ -12,6 +13,7 @@ import (
 // them.
 type ClusterState struct {
 	identity   wire.Cluster
+	answeredAt atomic.Int64 // Unix nanoseconds
 	topics     topicHealth
 	requests   requestLimit
 	throttling throttling
@@ -80,6 +82,11 @@ func (c *ClusterState) AddTopics(names []string) { c.topics.use(names) }
 func (c *ClusterState) FleetTopicHasWorked() bool {
 	return c.topics.fleetTopic == "" || c.topics.fleetTopicHasWorked.Load()
 }
+
+// AnsweredAt returns when a broker last sent anything to one of the producers.
+func (c *ClusterState) AnsweredAt() time.Time { return time.Unix(0, c.answeredAt.Load()) }
+
+func (c *ClusterState) noteAnswer() { c.answeredAt.Store(time.Now().UnixNano()) }
 
 func (c *ClusterState) noteThrottling(end time.Time) {
 	if c.throttling.extend(end) {

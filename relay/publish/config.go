@@ -84,7 +84,7 @@ func (c Config) withDefaults() (Config, error) {
 func (c Config) forWire() wire.Config {
 	return wire.Config{
 		Kafka: c.Kafka, Topic: c.Topic, ClientID: c.ClientID, RequestTimeout: c.RequestTimeout, ReplicationTimeout: c.ReplicationTimeout,
-		OnThrottle: c.Cluster.noteThrottling, Log: c.Log, Cluster: &c.Cluster.identity,
+		OnThrottle: c.Cluster.noteThrottling, OnAnswer: c.Cluster.noteAnswer, Log: c.Log, Cluster: &c.Cluster.identity,
 	}
 }
 

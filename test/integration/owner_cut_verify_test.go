@@ -138,7 +138,7 @@ func TestOwnerCutOffLeavesItsShardsToASpare(t *testing.T) {
 func TestOwnerCutOffByAHangResignsAfterHalfALease(t *testing.T) {
 	t.Parallel()
 	const s, handover = time.Second, 6 * time.Second
-	for lease, resignsAfter := range map[time.Duration]time.Duration{10 * s: 8400 * time.Millisecond, 30 * s: 15 * s, 120 * s: 60 * s} {
+	for lease, resignsAfter := range map[time.Duration]time.Duration{10 * s: 10 * s, 30 * s: 15 * s, 120 * s: 60 * s} {
 		t.Run(lease.String(), func(t *testing.T) {
 			t.Parallel()
 			f := newCutFleet(t, settings.ExactlyOnce)
@@ -171,9 +171,13 @@ func (r *relay) requireKeepsShards(d time.Duration) {
 
 func TestOwnerOfASlowBrokerKeepsItsShards(t *testing.T) {
 	t.Parallel()
-	for name, delay := range map[string]struct{ produce, all time.Duration }{
+	for name, delay := range map[string]struct {
+		produce, all time.Duration
+		isCold       bool
+	}{
 		"produce requests": {produce: 12 * time.Second},
 		"all requests":     {all: 4 * time.Second},
+		"new connections":  {all: 2 * time.Second, isCold: true},
 	} {
 		for _, keys := range []int{1, 200} {
 			t.Run(fmt.Sprint(name, " ", keys), func(t *testing.T) {
@@ -182,11 +186,11 @@ func TestOwnerOfASlowBrokerKeepsItsShards(t *testing.T) {
 				f.SetLease(usualLease)
 				owner := f.startProxied(shards.Count)
 				f.startProxied(0)
-				stop := f.produceForKeys(keys)
-				// Every worker connects first. At this pace connecting takes more than half a lease, which a
-				// relay without other batches cannot tell from a hang.
-				for range 20 {
-					f.awaitReceipts(1)
+				stop := f.produceWith(load.Plan{Keys: keys, EventsPerTransaction: 1, Writers: 1}, 5)
+				if !delay.isCold { // At 4 s a request, a worker would need more than a lease to connect.
+					for range 25 {
+						f.awaitReceipts(1)
+					}
 				}
 				owner.proxy.OnProduce(func(_ testnet.KafkaRequest, forward func() ([]byte, error)) ([]byte, error) {
 					time.Sleep(delay.produce)

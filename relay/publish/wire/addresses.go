@@ -200,6 +200,9 @@ type watchedConn struct {
 
 func (c *watchedConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
+	if n > 0 {
+		c.dialer.onAnswer()
+	}
 	if n > 0 && !c.hasAnswered {
 		c.hasAnswered = true
 		c.dialer.history.Worked(c.endpoint.server)

@@ -32,6 +32,8 @@ type Config struct {
 	// OnThrottle is called after each produce response with the end of that broker's throttling, which
 	// may be past or zero.
 	OnThrottle func(end time.Time)
+	// OnAnswer is called whenever a broker sends something. It may be nil.
+	OnAnswer func()
 	// Log is told of silent addresses.
 	Log *slog.Logger
 	// Cluster is shared by all clients of a relay or command.
@@ -161,6 +163,9 @@ type Client struct {
 func (c Config) dialerFor(l *login, t *throttles) *dialer {
 	d := newDialer(c.RequestTimeout, l.tls, t)
 	d.spacing, d.history = l.spacing, address.HistoryOf(c.BootstrapServers, c.Log)
+	if c.OnAnswer != nil {
+		d.onAnswer = c.OnAnswer
+	}
 	if c.lookUp != nil {
 		d.lookUp = c.lookUp
 	}

@@ -29,6 +29,7 @@ type dialer struct {
 	// tls is nil for plaintext connections.
 	tls       *tls.Config
 	throttles *throttles
+	onAnswer  func()
 	// spacing is nil unless the brokers limit the rate of logins. done is closed with the dialer,
 	// which ends any wait for a turn to log in.
 	spacing *loginSpacing
@@ -56,7 +57,7 @@ type dialer struct {
 
 func newDialer(timeout time.Duration, tlsConfig *tls.Config, p *throttles) *dialer {
 	return &dialer{
-		timeout: timeout, tls: tlsConfig, throttles: p, done: make(chan struct{}),
+		timeout: timeout, tls: tlsConfig, throttles: p, onAnswer: func() {}, done: make(chan struct{}),
 		history: address.HistoryOf(nil, nil), lookUp: net.DefaultResolver.LookupHost,
 		conns: map[*deadlineConn]struct{}{}, dials: map[*context.CancelFunc]struct{}{}, written: map[string]int{},
 		dialCounts: map[string]int{}, produceCounts: map[string]int{},

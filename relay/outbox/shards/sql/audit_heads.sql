@@ -1,9 +1,9 @@
 -- Finds the first queued row and the first due retry of each shard for the audit of progress,
 -- starting at the positions of the survey.
 -- It skips a row that an open transaction has locked, and the later rows of its key, whether queued
--- or due, because relays publish those and remove them later. A relay stops claiming when it has too
--- many such rows, so the statement reads at most @max_passed rows of each kind in a shard, and never
--- skips the last of that many.
+-- or due, because relays publish those and remove them later. A relay stops claiming when it has
+-- too many such rows, so the statement reads at most @max_passed rows of each kind in a shard, and
+-- never skips the last of that many.
 -- The WHERE in the last line is evaluated first. Its call of age() fixes the transaction id from
 -- which all later calls count, on which "isLocked" relies.
 /* relayfleet:audit_heads */
