@@ -59,7 +59,7 @@ func TestAuditNamesAMissingStandby(t *testing.T) {
 	})
 	t.Run("claims in rows", func(t *testing.T) {
 		t.Parallel()
-		f := newFleetOn(t, testdatabase.StartServer(t))
+		f := newRowsFleetOn(t, testdatabase.StartServer(t))
 		f.Settings.MaxEventsPerSecond = 50
 		f.produce(1000)
 		r := f.start()

@@ -34,14 +34,14 @@ func TestAuditAndSearchGoOnUnderSteadyLoad(t *testing.T) {
 	t.Parallel()
 	t.Run("low rows are published", func(t *testing.T) {
 		t.Parallel()
-		f := newQueueFleet(t)
+		f := newFleet(t)
 		_, table := f.startBehindADrain()
 		f.exec("INSERT INTO " + table + " (id, payload) OVERRIDING SYSTEM VALUE SELECT n, 'low' FROM generate_series(20001, 20032) AS n")
 		require.True(t, f.becomesTrue("SELECT NOT EXISTS (SELECT FROM "+table+" WHERE id <= 40100)", time.Minute))
 	})
 	t.Run("a row that stays is reported", func(t *testing.T) {
 		t.Parallel()
-		f := newQueueFleet(t)
+		f := newFleet(t)
 		f.exec(fmt.Sprintf(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
 			CREATE TRIGGER keep BEFORE DELETE OR UPDATE ON %s FOR EACH ROW WHEN (OLD.key = 'stays') EXECUTE FUNCTION keep()`, f.Tables.Outbox().SQL()))
 		r, table := f.startBehindADrain()
@@ -50,7 +50,7 @@ func TestAuditAndSearchGoOnUnderSteadyLoad(t *testing.T) {
 	})
 	t.Run("hidden rows are reported", func(t *testing.T) {
 		t.Parallel()
-		f := newQueueFleet(t)
+		f := newFleet(t)
 		r, table := f.startBehindADrain()
 		f.exec("CREATE POLICY most ON " + table + " USING (key IS DISTINCT FROM 'hidden'); ALTER TABLE " + table + " ENABLE ROW LEVEL SECURITY")
 		r.await("a stop of publishing", func(current report.Report) bool { return current.Publishing.IsNotPublishing() })

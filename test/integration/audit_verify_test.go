@@ -41,7 +41,7 @@ func (f *fleet) holdInTransaction(sql string) (end func()) {
 
 func TestAuditNamesALockedShard(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	key, _ := shards.LockKeys(outbox.Table(f.Settings.Table))
 	unlock := f.holdInTransaction(fmt.Sprintf("SELECT pg_advisory_xact_lock(%d, 7)", key))
 	r := f.start()
@@ -57,7 +57,7 @@ func TestAuditNamesALockedShard(t *testing.T) {
 // Claims in rows skip a locked row without an error.
 func TestAuditFindsThatPublishingStoppedWithoutAnError(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.produce(1)
 	unlock := f.holdInTransaction("SELECT FROM outbox FOR UPDATE")
 	r := f.start()

@@ -163,7 +163,7 @@ func TestBadInputIsReportedAndFixedWithoutRestart(t *testing.T) {
 	for _, w := range everyNth(4, badInputs(t)) {
 		t.Run(w.input, func(t *testing.T) {
 			t.Parallel()
-			f := newFleet(t)
+			f := newRowsFleet(t)
 			f.produce(200)
 			w.breakIt(f)
 			r := f.start()
@@ -203,7 +203,7 @@ func requireReported(t *testing.T, r *relay, w badInput) {
 
 func TestSchemaWarningsAreReportedWhilePublishing(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.exec("DROP INDEX outbox_suspects; ALTER TABLE outbox DROP CONSTRAINT outbox_check")
 	f.exec("INSERT INTO outbox (event_id, status) VALUES (gen_random_uuid(), 'INPROGRESS')")
 	f.produce(200)
@@ -217,7 +217,7 @@ func TestSchemaWarningsAreReportedWhilePublishing(t *testing.T) {
 
 func TestInvalidSettingsExitWithEveryProblem(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.Settings.Fleet.UID = "" // Without an operator to report to, the relay exits.
 	f.Settings.BatchSize = 20000
 	f.Settings.Topic = "orders events"

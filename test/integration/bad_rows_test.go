@@ -15,7 +15,7 @@ import (
 // key is published.
 func TestInvalidRowsFailAlone(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.exec("ALTER TABLE outbox DROP CONSTRAINT outbox_headers_check, DROP CONSTRAINT outbox_status_check, ALTER headers DROP NOT NULL, ALTER event_id DROP NOT NULL")
 	f.exec(`INSERT INTO outbox (event_id, key, payload, headers, status) VALUES
 		(gen_random_uuid(), 'a', 'array', '["x"]', 'READY'),

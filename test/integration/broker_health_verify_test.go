@@ -64,7 +64,7 @@ func TestAuthorizerDeniesAHealthyFleetNothing(t *testing.T) {
 
 func TestRelayStartsBesideAVerySlowBroker(t *testing.T) {
 	t.Parallel()
-	f := newFleetOf(t, sharedDatabase(t), settings.PresetQueue)
+	f := newFleet(t)
 	proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])
 	proxy.OnRequest(func(string, string) { time.Sleep(1500 * time.Millisecond) })
 	f.Settings.Kafka.BootstrapServers = []string{proxy.Address()}

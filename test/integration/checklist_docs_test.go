@@ -70,7 +70,7 @@ kafka: {bootstrapServers: [%q]}
 
 func TestRelayOfTheChecklistPeeks(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t).deliveringExactlyOnce()
+	f := newFleet(t).deliveringExactlyOnce()
 	f.Settings.WakeUp = wakeUpOfTheChecklist(t)
 	f.exec(guideBlock(t, "tables/drop-trigger"))
 	f.requirePeeks(f.startCountingLooks())

@@ -28,7 +28,7 @@ const privatePayload = `{"iban": "DE02 1203"}`
 
 func newRouted(t *testing.T) *routed {
 	t.Helper()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.exec(`CREATE TABLE outboxevent (id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL, aggregateid varchar(255),
 		type varchar(255) NOT NULL, payload jsonb); GRANT SELECT ON outboxevent TO ` + f.Role)
 	f.Settings.Table, f.Settings.Topic = settings.Table{Schema: "public", Name: "outboxevent"}, ""
@@ -168,7 +168,7 @@ func TestCompareReadsOnlyCommittedRecordsAndChangesNothing(t *testing.T) {
 
 func TestCompareAcceptsTheRecordsOfRelays(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t).keepingRows()
+	f := newRowsFleet(t).keepingRows()
 	f.Settings.CloudEvents = &settings.CloudEvents{Source: "/shop", TypeFrom: settings.ValueSource{Value: "Placed"}}
 	f.Settings.Mapping.Headers = []settings.HeaderColumn{{Name: "ce_time", Column: "occurred_at"}}
 	f.exec("ALTER TABLE outbox ADD occurred_at timestamptz DEFAULT '2026-02-03 04:05:06.7+01'")

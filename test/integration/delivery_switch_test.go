@@ -27,7 +27,7 @@ func switchDeliveryBothWays(t *testing.T, plainBinary string) {
 	for _, lost := range everyNth(2, []produceFault{responseLost, requestLost}) {
 		t.Run(string(lost), func(t *testing.T) {
 			t.Parallel()
-			s := &deliverySwitch{fleet: newQueueFleet(t), plainBinary: plainBinary, lost: lost}
+			s := &deliverySwitch{fleet: newFleet(t), plainBinary: plainBinary, lost: lost}
 			s.useLongLease()
 			s.consume()
 			endChange := s.Faults.BeginException("delivery changed", s.Name)

@@ -15,7 +15,7 @@ import (
 
 func TestOnlyCommittedEventsAreDeliveredOnce(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.useLongLease()
 	events := effort.Pick(1000, 5000)
 	f.produce(events)
@@ -37,7 +37,7 @@ func TestOnlyCommittedEventsAreDeliveredOnce(t *testing.T) {
 
 func TestRecordMatchesRow(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.exec(`INSERT INTO outbox (event_id, key, payload, headers, created_at)
 		VALUES ('01890a5d-ac96-774b-bcce-b302099a8057', 'order-7', 'body', '{"content-type": "text/plain"}', '2026-01-02 03:04:05.678Z')`)
 	f.start()
@@ -61,7 +61,7 @@ func TestRecordMatchesRow(t *testing.T) {
 
 func TestTwoRelaysShareATableAndSendEveryEventOnce(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.useLongLease()
 	f.consume()
 	first, second := f.start(), f.start()
@@ -80,7 +80,7 @@ func TestTwoRelaysShareATableAndSendEveryEventOnce(t *testing.T) {
 
 func TestRelayBehindTransactionPooler(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.useLongLease()
 	pooler := pgbouncer.StartForTest(t, database, pgbouncer.Options{Roles: []string{f.Role}, PoolSize: 4})
 	f.write("uri", pooler.URI(f.Name, f.Role))

@@ -25,7 +25,7 @@ import (
 // destinations yet.
 func newProtectedFleet(t *testing.T) *fleet {
 	t.Helper()
-	f := newFleetOf(t, sharedDatabase(t), settings.PresetQueue)
+	f := newFleet(t)
 	f.Settings.Destination.Protect = new(true)
 	f.write("owner-uri", f.server.URL(f.Name, "postgres"))
 	require.NoError(t, broker.Admin().CreateTopic(t.Context(), admin.Topic{Name: f.Name + "-copy", Partitions: 1, Replicas: 1}))

@@ -122,7 +122,7 @@ func TestFleetThatTurnsProtectionOnHasAlreadyPublished(t *testing.T) {
 // nothing.
 func TestRolesOfOtherOutboxesObeyARecordInTheOwnSchema(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.write("owner-uri", f.server.URL(f.Name, "postgres"))
 	f.Settings.Destination.Protect = new(true)
 	output, err := f.runCommand("schema", "apply", "--own-schema", "--uri-file", filepath.Join(f.Dir, "owner-uri"), "--role", f.Role)

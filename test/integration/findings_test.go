@@ -13,7 +13,7 @@ import (
 // published row.
 func TestBlockingFindingOfTheFullCheckStopsClaimsUntilItIsFixed(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	r := f.start()
 	r.awaitRunning()
 	// A change counts from the definition that the store has read, which it does for its first

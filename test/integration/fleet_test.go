@@ -49,19 +49,26 @@ type fleet struct {
 	environment []string
 }
 
-// newFleet makes everything that a relay needs, and starts none.
+// newFleet makes everything that a relay needs, and starts none. Its table has preset Queue, as the
+// table of a new user does.
 func newFleet(t *testing.T) *fleet {
 	t.Helper()
-	return newFleetOn(t, sharedDatabase(t))
+	return newFleetOf(t, sharedDatabase(t), settings.PresetQueue)
 }
 
-// newFleetOn is newFleet on the given server.
-func newFleetOn(t *testing.T, server *pgserver.Server) *fleet {
+// newRowsFleet is newFleet with claims in rows.
+func newRowsFleet(t *testing.T) *fleet {
+	t.Helper()
+	return newRowsFleetOn(t, sharedDatabase(t))
+}
+
+// newRowsFleetOn is newRowsFleet on the given server.
+func newRowsFleetOn(t *testing.T, server *pgserver.Server) *fleet {
 	t.Helper()
 	return newFleetOf(t, server, settings.PresetRelayfleet)
 }
 
-// newFleetOf is newFleetOn with a table of the given preset.
+// newFleetOf is newFleet on the given server, with a table of the given preset.
 func newFleetOf(t *testing.T, server *pgserver.Server, preset settings.Preset) *fleet {
 	t.Helper()
 	f := prepareFleet(t, server, preset)
@@ -72,7 +79,7 @@ func newFleetOf(t *testing.T, server *pgserver.Server, preset settings.Preset) *
 		"GRANT CONNECT ON DATABASE " + f.Name + " TO " + f.Role)
 	require.NoError(t, f.CreateTables(t.Context()))
 	f.createTopic()
-	if preset == settings.PresetRelayfleet { // That is the default, which these tests cover too.
+	if preset == settings.PresetRelayfleet { // That is the default of version 1 settings.
 		f.Settings.Mapping.Preset = ""
 	}
 	f.Settings.Database = settings.Database{URIFile: filepath.Join(f.Dir, "uri"), TLS: settings.TLS{CAFile: filepath.Join(f.Dir, "ca.crt")}}

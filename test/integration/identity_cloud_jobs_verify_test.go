@@ -33,7 +33,7 @@ func TestJobsLogInWithCloudTokens(t *testing.T) {
 		require.Equal(t, report.Created{Table: true, Topic: true, Partitions: 2, Replicas: 1}, provisioned.Created)
 		f.requireLogins(1)
 
-		f = newFleet(t).useCloud(provider, time.Hour)
+		f = newRowsFleet(t).useCloud(provider, time.Hour)
 		f.produce(3)
 		f.exec("UPDATE outbox SET status = 'FAILED', failed_at = now() - interval '1 hour'")
 		config, err = settings.RenderReplay(f.Settings, settings.Replay{

@@ -85,7 +85,7 @@ func TestCloudTokenNeverReachesAnUnverifiedServer(t *testing.T) {
 	t.Parallel()
 	forEachCloud(t, func(t *testing.T, provider string) {
 		t.Helper()
-		f := newQueueFleet(t).useCloud(provider, time.Hour)
+		f := newFleet(t).useCloud(provider, time.Hour)
 		other, err := authority.New("other")
 		require.NoError(t, err)
 		f.write("other-ca.crt", string(other.PEM()))

@@ -21,7 +21,7 @@ func TestCloudProblemsAreReported(t *testing.T) {
 	t.Parallel()
 	forEachCloud(t, func(t *testing.T, provider string) {
 		t.Helper()
-		f := newQueueFleet(t).useCloud(provider, time.Hour)
+		f := newFleet(t).useCloud(provider, time.Hour)
 		expect := func(code problem.Code) *relay {
 			r := f.start()
 			r.await(string(code), func(c report.Report) bool { return c.Database.Code == code })

@@ -35,9 +35,9 @@ func TestIAMLoginsOutliveTheirCredentials(t *testing.T) {
 		fleet   func(*testing.T) *fleet
 		useRole func(*fleet, *testnet.AWS)
 	}{
-		"IRSA in rows":               {newFleet, (*fleet).useIRSA},
+		"IRSA in rows":               {newRowsFleet, (*fleet).useIRSA},
 		"Pod Identity, exactly once": {func(t *testing.T) *fleet { t.Helper(); return newOnceFleet(t).fleet }, (*fleet).usePodIdentity},
-		"task role of ECS":           {newQueueFleet, (*fleet).useTaskRole},
+		"task role of ECS":           {newFleet, (*fleet).useTaskRole},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -69,7 +69,7 @@ func TestIAMLoginsOutliveTheirCredentials(t *testing.T) {
 
 func TestTooManyConnectsIsAnOutage(t *testing.T) {
 	t.Parallel()
-	f, aws := newQueueFleet(t).keepingRows(), testnet.NewAWS(t, time.Hour)
+	f, aws := newFleet(t).keepingRows(), testnet.NewAWS(t, time.Hour)
 	f.useIAM(aws)
 	f.useIRSA(aws)
 	f.consume()

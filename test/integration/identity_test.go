@@ -51,7 +51,7 @@ func keysUsed(aws *testnet.AWS, service string) map[string]bool {
 
 func TestIAMProblemsAreReported(t *testing.T) {
 	t.Parallel()
-	f, aws := newQueueFleet(t), testnet.NewAWS(t, time.Hour)
+	f, aws := newFleet(t), testnet.NewAWS(t, time.Hour)
 	f.useIAM(aws)
 	awaitBoth := func(r *relay, code problem.Code, details ...string) {
 		r.await(string(code), func(c report.Report) bool { return c.Database.Code == code && c.Broker.Code == code })

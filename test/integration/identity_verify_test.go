@@ -20,7 +20,7 @@ import (
 
 func TestRelaysThatExceedTheLoginLimitTogetherPublish(t *testing.T) {
 	t.Parallel()
-	f, aws := newQueueFleet(t).keepingRows(), testnet.NewAWS(t, time.Hour)
+	f, aws := newFleet(t).keepingRows(), testnet.NewAWS(t, time.Hour)
 	f.useIAM(aws)
 	f.useIRSA(aws)
 	f.consume()
@@ -37,7 +37,7 @@ func TestRelaysThatExceedTheLoginLimitTogetherPublish(t *testing.T) {
 
 func TestReplayJobLogsInWithIAM(t *testing.T) {
 	t.Parallel()
-	f, aws := newFleet(t), testnet.NewAWS(t, time.Hour)
+	f, aws := newRowsFleet(t), testnet.NewAWS(t, time.Hour)
 	f.useIAM(aws)
 	f.usePodIdentity(aws)
 	f.produce(3)

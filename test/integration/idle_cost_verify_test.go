@@ -39,7 +39,7 @@ func (f *fleet) relaySessions() (n int) {
 
 func TestWorkFollowsEventsNotTime(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.SetLease(30 * time.Second) // The default.
 	roundTrips := f.countRoundTrips()
 	f.consume()

@@ -14,7 +14,7 @@ import (
 
 func TestKeySubjectBesideBareKeysIsAWarning(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	fake, _ := f.useRegistry()
 	fake.SeedSchema(f.Name+"-value", 1, 1, sr.Schema{Schema: `"string"`})
 	fake.SeedSchema(f.Name+"-key", 1, 1, sr.Schema{Schema: `"string"`})

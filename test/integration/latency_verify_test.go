@@ -33,7 +33,7 @@ func TestLatencyMetricAgreesWithAStopwatch(t *testing.T) {
 	})
 	t.Run("in rows", func(t *testing.T) {
 		t.Parallel()
-		checkLatencyMetric(newFleetOn(t, server))
+		checkLatencyMetric(newRowsFleetOn(t, server))
 	})
 }
 

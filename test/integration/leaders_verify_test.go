@@ -18,7 +18,7 @@ import (
 // the outage.
 func TestLeadersThatDieOrFreezeFailNothing(t *testing.T) {
 	cluster := kafka.StartForTest(t, kafka.Options{Count: 3})
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	require.NoError(t, cluster.Admin().CreateTopic(t.Context(), admin.Topic{Name: f.Name, Partitions: 12, Replicas: 3}))
 	f.Settings.Kafka.BootstrapServers = cluster.Addresses()
 	f.Settings.Retry = settings.Retry{MaxAttempts: 3, MaxAgeSeconds: new(0)}

@@ -46,7 +46,7 @@ func (a *adviser) awaitAdvice(why string, wanted func(time.Duration) bool) time.
 // afterwards.
 func TestSlowSendsAndStallsRaiseShortestSafeLease(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.SetLease(30 * time.Second)
 	l := newFaultProxy(t, broker.Addresses()[0], &produceFaults{})
 	f.Settings.Kafka.BootstrapServers = []string{l.Address()}

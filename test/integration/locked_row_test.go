@@ -16,7 +16,7 @@ func TestLockedRowDoesNotBlockItsBatch(t *testing.T) {
 	for name, mode := range map[string]settings.OrderingMode{"in any order": settings.OrderNone, "by key": settings.OrderKey} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newFleet(t)
+			f := newRowsFleet(t)
 			f.SetLease(soon)
 			f.Settings.Ordering.Mode = mode
 			f.createOrderIndexes(sqlstore.Order{ByKey: mode == settings.OrderKey, Halt: true})

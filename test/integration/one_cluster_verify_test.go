@@ -31,7 +31,7 @@ func TestTwoClustersWithAtLeastOnce(t *testing.T) {
 // idle meanwhile, because under load a further worker could connect at any time.
 func TestTwoClustersInTurnAtOneAddress(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	a, b := f.startEmbeddedCluster("a"), f.startEmbeddedCluster("b")
 	address := testnet.NewFakeServer(t)
 	address.Handle(testnet.Forward(a.link.Address()))
@@ -56,7 +56,7 @@ func TestTwoClustersInTurnAtOneAddress(t *testing.T) {
 // The table is empty, so no batch would meet the mismatch.
 func TestTwoClustersStopAnIdleRelayAtTheLateAnswer(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	a, b := f.startEmbeddedCluster("a"), f.startEmbeddedCluster("b")
 	f.Settings.Kafka.BootstrapServers = []string{a.link.Address(), b.link.Address()}
 	b.link.Delay(300*time.Millisecond, 0)

@@ -76,7 +76,7 @@ func testDatabaseCrashCostsNoAttempt(t *testing.T, preset settings.Preset) {
 
 // While sends hang, the relay holds claims and no transaction.
 func TestNoTransactionIsOpenWhileTheBrokerIsSilent(t *testing.T) {
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.consume()
 	r := f.start()
 	r.awaitRunning()
@@ -119,7 +119,7 @@ func (f *fleet) awaitClaimsStopped() {
 
 func TestRelayStaysReadyDuringOutage(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	r := f.start()
 	r.awaitRunning()
 	require.Eventually(t, r.isReady, soon, often)

@@ -19,7 +19,7 @@ import (
 // The relay reports the problem, stays within its memory limit and recovers.
 func TestRelaySurvivesOversizedDatabaseResponse(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.produce(200)
 	f.consume()
 	proxy := testnet.NewPostgresProxy(t, f.server.Address())
@@ -51,7 +51,7 @@ func TestRelaySurvivesOversizedDatabaseResponse(t *testing.T) {
 // The broker floods the relay at startup and again while it publishes.
 func TestRelaySurvivesOversizedBrokerResponse(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.produce(200)
 	f.consume()
 	proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])

@@ -66,7 +66,7 @@ func (r proxiedRelay) resignations() int { return strings.Count(r.log(), resigna
 
 func newCutFleet(t *testing.T, delivery settings.Delivery) *fleet {
 	t.Helper()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	if delivery == settings.ExactlyOnce {
 		f.deliveringExactlyOnce()
 	}
@@ -213,7 +213,7 @@ func TestOwnerOfASlowBrokerKeepsItsShards(t *testing.T) {
 func TestOwnerKeepsItsShardsUnderAQuotaAndARollingRestart(t *testing.T) {
 	t.Parallel()
 	cluster := kafka.StartForTest(t, kafka.Options{Count: 3})
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.deliveringExactlyOnce()
 	f.SetLease(usualLease)
 	f.Settings.Kafka = settings.Kafka{BootstrapServers: cluster.Addresses(), Compression: settings.CompressionNone}

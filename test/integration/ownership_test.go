@@ -89,7 +89,7 @@ func testSecondFleetWaitsUntilFirstIsGone(t *testing.T, preset settings.Preset) 
 // Relays with one configuration must wait until all claims of the other have expired.
 func TestPreviousAndNewConfigurationNeverClaimTogether(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.recordClaims()
 	f.consume()
 	f.createOrderIndexes(sqlstore.Order{ByKey: true, Halt: true})

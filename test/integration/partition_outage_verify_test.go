@@ -24,14 +24,14 @@ import (
 // broker would take one for a repeat of another if they had the same numbers.
 func TestBrokerLimitsOfAPartitionThatAppendsAndRefuses(t *testing.T) {
 	t.Parallel()
-	for name, newFleet := range map[string]func(*testing.T) *fleet{
-		"in rows":      newFleet,
-		"by shard":     newQueueFleet,
-		"exactly once": func(t *testing.T) *fleet { t.Helper(); return newQueueFleet(t).deliveringExactlyOnce() },
+	for name, newRowsFleet := range map[string]func(*testing.T) *fleet{
+		"in rows":      newRowsFleet,
+		"by shard":     newFleet,
+		"exactly once": func(t *testing.T) *fleet { t.Helper(); return newFleet(t).deliveringExactlyOnce() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newFleet(t)
+			f := newRowsFleet(t)
 			f.useLongLease()
 			f.consume()
 			proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])
@@ -84,7 +84,7 @@ func TestBrokerLimitsOfAPartitionThatAppendsAndRefuses(t *testing.T) {
 // A worker connects before the first batch, so that no batch needs the health check's connections.
 func TestBrokerLimitsOnConnectionsStopNoIdleRelay(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.consume()
 	proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])
 	var producerIDs atomic.Int64

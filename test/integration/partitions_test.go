@@ -25,7 +25,7 @@ SELECT count(*) FROM (
 // partitions.
 func TestPartitionsThatAreAddedUnderLoad(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.Settings.Ordering = settings.Ordering{Mode: settings.OrderKey}
 	f.createOrderIndexes(sqlstore.Order{ByKey: true, Halt: true})
 	f.consume()

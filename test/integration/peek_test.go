@@ -61,7 +61,7 @@ func (f *fleet) requirePeeks(l *looks) {
 
 func TestPeeksFindCommitsWithoutTheTrigger(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.exec("DROP TRIGGER relayfleet_wake ON outbox")
 	f.requirePeeks(f.startCountingLooks())
 	require.Empty(t, f.requireDelivered().Duplicates)

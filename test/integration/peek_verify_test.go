@@ -12,7 +12,7 @@ import (
 
 func TestTableWhoseSequenceIsUnreadableIsPolled(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.exec("DROP TRIGGER relayfleet_wake ON outbox; REVOKE ALL ON SEQUENCE outbox_id_seq FROM " + f.Role)
 	l := f.startCountingLooks()
 	for range 3 {

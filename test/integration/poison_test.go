@@ -23,7 +23,7 @@ func (f *fleet) addPoison() string {
 // Every relay that claims the poison event gets SIGKILL.
 func TestPoisonEventThatCrashesRelaysFailsAlone(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.Settings.Retry = settings.Retry{MaxAttempts: 3}
 	half := effort.Pick(200, 2500)
 	f.produce(half)

@@ -56,11 +56,6 @@ func runParallelWith(t *testing.T, presets []settings.Preset, test func(*testing
 	})
 }
 
-func newQueueFleet(t *testing.T) *fleet {
-	t.Helper()
-	return newFleetOf(t, sharedDatabase(t), settings.PresetQueue)
-}
-
 // keepingRows lets a test count SENT rows and their attempts in a Queue table too.
 func (f *fleet) keepingRows() *fleet {
 	f.Settings.Retention.Policy = settings.RetentionKeep

@@ -33,7 +33,7 @@ func newPressureFleet(t *testing.T) *fleet {
 
 func newPressureFleetOn(t *testing.T, server *pgserver.Server) *fleet {
 	t.Helper()
-	f := newFleetOn(t, server)
+	f := newRowsFleetOn(t, server)
 	f.Settings.BatchSize, f.Settings.MaxBytesInFlight = 500, 32*mebibyte
 	f.memory = memoryFor(f.Settings.MaxBytesInFlight)
 	for _, o := range []sqlstore.Order{{ByKey: true, Halt: true}, {ByPriority: true}} {

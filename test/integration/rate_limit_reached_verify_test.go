@@ -17,7 +17,7 @@ import (
 
 func TestRateLimitIsReachedByOneKey(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.startLimited(200)
 	f.commitTogether("hot", 900)
 	f.requireDelivered()
@@ -27,7 +27,7 @@ func TestRateLimitIsReachedByOneKey(t *testing.T) {
 // No other relay can help with one key, so the spare usually stays one. It must not use up tokens.
 func TestRateLimitIsReachedBesideASpare(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.Settings.MaxEventsPerSecond, f.Settings.BatchSize = 200, 1000
 	f.consume()
 	f.start().awaitShards(settings.Shards)
@@ -48,7 +48,7 @@ func TestRateLimitWithClaimsInRows(t *testing.T) {
 
 func TestRateLimitBelowTheNumberOfRelaysMovesNoShard(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	all := f.startLimited(1)
 	for key := range 9 {
 		f.commitTogether(strconv.Itoa(key), 1)
@@ -64,7 +64,7 @@ func TestRateLimitBelowTheNumberOfRelaysMovesNoShard(t *testing.T) {
 
 func TestRateLimitedBacklogOfOneKeyDelaysNoOtherShard(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.Settings.MaxEventsPerSecond = 50
 	f.commitTogether("hot", 3000)
 	f.start().await("a steady drain", func(r report.Report) bool { return r.Rates.Published > 120 })

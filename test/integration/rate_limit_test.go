@@ -51,7 +51,7 @@ func (f *fleet) requireRate(burst int) {
 
 func TestRateLimitHoldsWhileRelaysChange(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	all := f.startLimited(300)
 	f.produce(1500)
 	time.Sleep(time.Second)

@@ -19,7 +19,7 @@ import (
 // again.
 func TestInterruptedReplayDeliversEachEventOnce(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	require.NoError(t, broker.Admin().ConfigureTopic(f.Name, map[string]string{"max.message.bytes": "20000"}))
 	f.produce(100)
 	f.consume()

@@ -72,7 +72,7 @@ func TestLogsAndReportsContainNoSecret(t *testing.T) {
 	for _, l := range everyNth(2, logins()) {
 		t.Run(l.name, func(t *testing.T) {
 			t.Parallel()
-			f := newFleet(t)
+			f := newRowsFleet(t)
 			f.secrets = append(f.secrets, secretPrefix+"Role")
 			f.exec("ALTER ROLE " + f.Role + ` PASSWORD '` + secretPrefix + `Role'`)
 			f.write("uri", f.rotatedURI(secretPrefix+"Role"))
@@ -151,7 +151,7 @@ func (f *fleet) useOAuth(answer func(w http.ResponseWriter, secret string)) {
 
 func TestCommandOutputContainsNoSecret(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.secrets = append(f.secrets, secretPrefix+"Typed")
 	data, err := settings.Render(f.Settings)
 	require.NoError(t, err)

@@ -38,7 +38,7 @@ const allObjects = `SELECT (SELECT string_agg(nspname, ' ' ORDER BY oid) FROM pg
 
 func newTestedFleet(t *testing.T) *testedFleet {
 	t.Helper()
-	f := &testedFleet{fleet: newQueueFleet(t).deliveringExactlyOnce()}
+	f := &testedFleet{fleet: newFleet(t).deliveringExactlyOnce()}
 	f.scratch, f.Settings.Fleet.UID, f.Settings.Destination.Protect = "scratch-of-"+f.Name, "", new(true)
 	require.NoError(t, broker.Admin().CreateTopic(t.Context(), admin.Topic{Name: f.scratch, Partitions: partitions, Replicas: 1}))
 	ownerURI, _, _ := strings.Cut(database.URL(f.Name, "postgres"), "?")

@@ -29,7 +29,7 @@ import (
 
 // allModes make a fleet with claims in rows, by shard, or with delivery exactly once.
 var allModes = map[string]func(*testing.T) *fleet{
-	"rows": newFleet, "shards": newQueueFleet,
+	"rows": newRowsFleet, "shards": newFleet,
 	"exactly once": func(t *testing.T) *fleet { t.Helper(); return newOnceFleet(t).fleet },
 }
 

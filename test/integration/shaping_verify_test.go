@@ -18,7 +18,7 @@ func TestReportNamesACollectorThatRefusesTheLogin(t *testing.T) {
 	t.Parallel()
 	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }))
 	t.Cleanup(collector.Close)
-	f := newFleetOf(t, sharedDatabase(t), settings.PresetQueue)
+	f := newFleet(t)
 	f.Settings.Tracing = &settings.Tracing{ContextColumn: "trace", Collector: &settings.Collector{URL: collector.URL}}
 	f.exec(`ALTER TABLE outbox ADD trace text; INSERT INTO outbox (key, payload, trace) VALUES ('a', 'x', '00-` + traceID + `-` + spanID + `-01')`)
 	r := f.start()

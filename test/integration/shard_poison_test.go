@@ -17,7 +17,7 @@ import (
 func TestPoisonEventThatCrashesShardOwnersFailsAlone(t *testing.T) {
 	t.Parallel()
 	const maxAttempts = 3
-	f := newQueueFleet(t).keepingRows()
+	f := newFleet(t).keepingRows()
 	f.useLongLease()
 	f.Settings.Retry = settings.Retry{MaxAttempts: maxAttempts}
 	f.Settings.Kafka.Compression = settings.CompressionNone // The proxy has to find the event.

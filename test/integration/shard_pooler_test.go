@@ -21,7 +21,7 @@ func (f *fleet) connectThroughPooler(mode string) *pgbouncer.Pooler {
 // The pooler keeps the server session of a killed relay, so only its reset frees the shards.
 func TestShardsBehindSessionPooler(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.useLongLease()
 	f.connectThroughPooler("session")
 	f.consume()
@@ -37,7 +37,7 @@ func TestShardsBehindSessionPooler(t *testing.T) {
 
 func TestShardsBehindTransactionPoolerNameTheCause(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.connectThroughPooler("transaction")
 	f.produce(100)
 	r := f.start()
@@ -57,7 +57,7 @@ func TestShardsBehindTransactionPoolerNameTheCause(t *testing.T) {
 
 func TestPoolerThatChangesItsModeStopsTheRelayUntilItsURIChanges(t *testing.T) {
 	t.Parallel()
-	for name, open := range sampleOf(map[string]func(*testing.T) *fleet{"by shard": newQueueFleet, "in rows": newFleet}, "by shard") {
+	for name, open := range sampleOf(map[string]func(*testing.T) *fleet{"by shard": newFleet, "in rows": newRowsFleet}, "by shard") {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := open(t)

@@ -25,7 +25,7 @@ import (
 // and others do not.
 func TestRefusedEventByShardIsReportedAndReplayedInOrder(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.Settings.Retry = fewAttempts
 	f.Settings.Kafka.Compression = settings.CompressionNone // The proxy has to find the event.
 	f.serveMetrics()

@@ -56,7 +56,7 @@ func (f *fleet) commitTogether(key string, n int) {
 
 func TestShardsMoveUnderLoadWithoutDuplicates(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.useLongLease()
 	require.NoError(t, f.Tables.Watch(t.Context()))
 	f.consume()
@@ -83,7 +83,7 @@ func TestShardsMoveUnderLoadWithoutDuplicates(t *testing.T) {
 // again.
 func TestFrozenRelayLosesShardsAfterLeaseAndSendsNothingOld(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	f.consume()
 	var requests atomic.Int64
 	proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])
@@ -119,7 +119,7 @@ func TestFrozenRelayLosesShardsAfterLeaseAndSendsNothingOld(t *testing.T) {
 
 func TestRelayThatCannotReachBrokerGivesUpItsShards(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t).keepingRows()
+	f := newFleet(t).keepingRows()
 	f.useLongLease()
 	f.consume()
 	proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])

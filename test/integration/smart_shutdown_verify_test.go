@@ -18,7 +18,7 @@ import (
 
 func TestSmartShutdownIsReportedUntilTheServerIsBack(t *testing.T) {
 	t.Parallel()
-	f := newFleetOn(t, testdatabase.StartServer(t))
+	f := newRowsFleetOn(t, testdatabase.StartServer(t))
 	r := f.start()
 	r.awaitRunning()
 	require.Eventually(t, func() bool { return len(f.sessions()) == 1 }, soon, often, "an idle relay keeps one pooled session")

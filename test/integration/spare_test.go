@@ -79,7 +79,7 @@ func (f *fleet) startPair() *pairOfRelays {
 
 func TestSpareWaitsUntilABacklogSpreadsTheShards(t *testing.T) {
 	t.Parallel()
-	p := newQueueFleet(t).startPair()
+	p := newFleet(t).startPair()
 	p.awaitReceipts(40)
 	require.Equal(t, shards.Count, p.solo.ownedShards())
 	waiting := p.spare.report()
@@ -111,7 +111,7 @@ func TestSpareTakesOver(t *testing.T) {
 	}, "after SIGKILL") {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newQueueFleet(t)
+			f := newFleet(t)
 			if c.isPooled {
 				f.connectThroughPooler("session")
 			}

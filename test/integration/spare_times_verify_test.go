@@ -16,7 +16,7 @@ import (
 // These tests measure times, so they do not run in parallel.
 
 func TestSpareGetsItsShareWithinFiveSecondsOfABacklog(t *testing.T) {
-	p := newQueueFleet(t).startPair()
+	p := newFleet(t).startPair()
 	began := time.Now()
 	p.spread(p.solo, p.spare)
 	t.Log("the shards have spread after", time.Since(began))
@@ -35,7 +35,7 @@ func TestSpareKeepsTheWaitOfEventsShort(t *testing.T) {
 		"after SIGTERM": {(*relay).stop, 100 * time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p, best := newQueueFleet(t).startPair(), soon
+			p, best := newFleet(t).startPair(), soon
 			for range 3 {
 				p.awaitReceipts(70) // Two claims of the spare show it that the table is active.
 				began := time.Now()

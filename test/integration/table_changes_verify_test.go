@@ -19,7 +19,7 @@ import (
 // PgBouncer has its default settings.
 func TestTableChangesBehindASessionPooler(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.write("uri", pgbouncer.StartForTest(t, database, pgbouncer.Options{Roles: []string{f.Role}, Mode: "session"}).URI(f.Name, f.Role))
 	f.consume()
 	f.produce(200)

@@ -21,7 +21,7 @@ var backlog = effort.Pick(4000, 20_000)
 
 func TestSIGTERMDuringBatchLeavesNoClaims(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.consume()
 	r := f.start()
 	r.awaitRunning()
@@ -43,7 +43,7 @@ func TestSIGTERMDuringBatchLeavesNoClaims(t *testing.T) {
 
 func TestRelayFrozenBeyondLeaseOverwritesNothing(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.consume()
 	first := f.start()
 	first.awaitRunning()
@@ -93,7 +93,7 @@ func (f *fleet) freezeBeyondLease(first *relay) (refused int64) {
 // The network delays a settle until another relay has published the rows.
 func TestOutcomesThatArriveAfterTheLeaseOverwriteNothing(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
+	f := newRowsFleet(t)
 	f.consume()
 	// A statement trigger fires also for a settle whose guard refuses every row.
 	f.exec(`CREATE TABLE settles (at timestamptz);

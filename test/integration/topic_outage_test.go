@@ -60,7 +60,7 @@ func TestMissingFleetTopicStopsNoOtherTopic(t *testing.T) {
 // fleet's own topic is missing.
 func TestReportPutsAnOutageBeforeWrongTopics(t *testing.T) {
 	t.Parallel()
-	f := newFleetOf(t, sharedDatabase(t), settings.PresetQueue)
+	f := newFleet(t)
 	f.Settings.Topic = f.Name + "-late"
 	f.exec(`INSERT INTO outbox (key, payload, topic) SELECT n, 'x', (ARRAY['a', 'b', 'c', NULL, '` + f.Name + `'])[n] FROM generate_series(1, 5) AS n`)
 	f.start().await("the topics are named", func(c report.Report) bool {

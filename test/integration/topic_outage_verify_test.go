@@ -11,7 +11,6 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
@@ -21,7 +20,7 @@ func TestIdleRelayNoticesThatTheBrokerIsGone(t *testing.T) {
 	var relays []*relay
 	proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])
 	for _, hasTopic := range []bool{true, false} {
-		f := newFleetOf(t, sharedDatabase(t), settings.PresetQueue)
+		f := newFleet(t)
 		if !hasTopic {
 			f.Settings.Topic, f.Settings.TopicFrom.Template = "", "{topic}"
 		}

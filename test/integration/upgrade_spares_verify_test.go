@@ -18,7 +18,7 @@ import (
 func TestUpgradeFromAVersionWithoutSparesAndBackUnderLoad(t *testing.T) {
 	t.Parallel()
 	previous := buildVersion(t, releases.WithV1beta1)
-	f := newQueueFleet(t).deliveringExactlyOnce()
+	f := newFleet(t).deliveringExactlyOnce()
 	f.useLongLease()
 	require.NoError(t, f.Tables.Watch(t.Context()))
 	f.consume()
@@ -61,7 +61,7 @@ func TestUpgradeFromAVersionWithoutSparesAndBackUnderLoad(t *testing.T) {
 func TestUpgradeFromAVersionWithSparesAndBackUnderLoad(t *testing.T) {
 	t.Parallel()
 	previous := buildVersion(t, releases.WithSpares)
-	f := newQueueFleet(t).deliveringExactlyOnce()
+	f := newFleet(t).deliveringExactlyOnce()
 	f.useLongLease()
 	require.NoError(t, f.Tables.Watch(t.Context()))
 	f.consume()

@@ -47,7 +47,7 @@ func TestTriggerWakesRelaysUnlessTheyAreToldToPoll(t *testing.T) {
 // Logical replication inserts like this.
 func TestInsertsThatFireNoTriggerArePublished(t *testing.T) {
 	t.Parallel()
-	f := newQueueFleet(t)
+	f := newFleet(t)
 	r := f.start()
 	r.awaitShards(shards.Count)
 	require.True(t, f.becomesTrue(wakeLockIsHeld, soon))
