@@ -92,7 +92,7 @@ func TestBacklogInOneShardKeepsNoAddedRelays(t *testing.T) {
 	for _, relays := range []int{1, 2} {
 		tell(t, scenario{arrivals: constant(1.3 * linkRate), perRelay: linkRate, relays: relays, keys: 1, hasSpares: true}, func(s story) {
 			sizes := s.sizes()
-			assert.True(t, s.has(ScaleUpIneffective))
+			assert.True(t, s.hasIneffectiveScaleUp())
 			for i := 2; i < len(sizes); i += 2 {
 				assert.Equal(t, sizes[0], sizes[i], "each step is reverted")
 			}
@@ -104,7 +104,7 @@ func TestBacklogInOneShardKeepsNoAddedRelays(t *testing.T) {
 func TestBacklogInThreeShardsKeepsTheRelaysThatHelp(t *testing.T) {
 	t.Parallel()
 	tell(t, scenario{arrivals: constant(1.5 * linkRate), perRelay: linkRate, keys: 3, keysReported: true, hasSpares: true}, func(s story) {
-		assert.False(t, s.has(ScaleUpIneffective))
+		assert.False(t, s.hasIneffectiveScaleUp())
 		assert.LessOrEqual(t, s.decisions[len(s.decisions)-1].age, float64(simulatedTarget))
 	})
 }

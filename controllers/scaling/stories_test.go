@@ -77,8 +77,8 @@ func (s story) sizes() (sizes []int32) {
 	return slices.Compact(sizes)
 }
 
-func (s story) has(reason Reason) bool {
-	return slices.ContainsFunc(s.decisions, func(d decisionAt) bool { return d.Reason == reason })
+func (s story) hasIneffectiveScaleUp() bool {
+	return slices.ContainsFunc(s.decisions, func(d decisionAt) bool { return d.Reason == ScaleUpIneffective })
 }
 
 // emptyAfter is the time from the start of the story to the end of its backlog.
@@ -98,7 +98,7 @@ func TestBurstBesideABlockedRowGetsRelays(t *testing.T) {
 		assert.EqualValues(t, 2, s.sizes()[1])
 		assert.LessOrEqual(t, s.most, 6)
 		assert.Less(t, s.emptyAfter(), policy.CatchUp)
-		assert.False(t, s.has(ScaleUpIneffective))
+		assert.False(t, s.hasIneffectiveScaleUp())
 		for _, d := range s.decisions {
 			assert.False(t, d.Reason == WithinTarget && d.age > simulatedTarget+1, d.Message)
 		}
@@ -131,7 +131,7 @@ func TestOneBadMinuteDoesNotUndoAStep(t *testing.T) {
 				}
 				return 1
 			},
-		}, func(s story) { assert.False(t, s.has(ScaleUpIneffective), "the bad minute starts at %d s", bad) })
+		}, func(s story) { assert.False(t, s.hasIneffectiveScaleUp(), "the bad minute starts at %d s", bad) })
 	}
 }
 
@@ -159,7 +159,7 @@ func TestSharedLinkGetsOneSmallStepThatIsUndone(t *testing.T) {
 	t.Parallel()
 	tell(t, scenario{arrivals: constant(4), burst: burstOf(1_500_000), link: func(relays int) float64 { return linkRate / float64(relays) }}, func(s story) {
 		assert.Equal(t, []int32{1, 2, 1}, s.sizes())
-		assert.True(t, s.has(ScaleUpIneffective))
+		assert.True(t, s.hasIneffectiveScaleUp())
 	})
 }
 
@@ -178,7 +178,7 @@ func TestFleetFollowsAWriterWithOldTimesOrUncountedInserts(t *testing.T) {
 			assert.EqualValues(t, 1, before.Desired)
 			assert.Less(t, s.peakAge, 120.0)
 			assert.LessOrEqual(t, s.most, 6)
-			assert.False(t, s.has(ScaleUpIneffective))
+			assert.False(t, s.hasIneffectiveScaleUp())
 			assert.EqualValues(t, 1, s.decisions[len(s.decisions)-1].Desired)
 		})
 	}
@@ -210,7 +210,7 @@ func TestRestartDoesNotUndoAStepThatHelped(t *testing.T) {
 		{arrivals: constant(4), burst: map[int]float64{100: 20_000, storyStart + 1: 600_000}},
 	} {
 		s.perRelay, s.slow = linkRate, [2]int{storyStart, simulatedTime}
-		restartAtAnyTime(t, s, func(s story) { assert.False(t, s.has(ScaleUpIneffective)) })
+		restartAtAnyTime(t, s, func(s story) { assert.False(t, s.hasIneffectiveScaleUp()) })
 	}
 }
 
@@ -253,7 +253,7 @@ func TestGapsDoNotFreezeAFleetThatWouldGain(t *testing.T) {
 	for _, g := range recurringGaps() {
 		s := record(scenario{arrivals: constant(4), burst: burstOf(300_000), perRelay: 100, startUp: 10, gaps: g, seconds: storyStart + 900})
 		assert.GreaterOrEqual(t, s.most, 6, "%+v: %v", g, s.sizes())
-		assert.False(t, s.has(ScaleUpIneffective), "%+v", g)
+		assert.False(t, s.hasIneffectiveScaleUp(), "%+v", g)
 	}
 }
 

@@ -22,6 +22,11 @@ var auditMutations = []mutation{
 		test{shards, "TestOwnerAndOtherRelaysSeeAPublishedRowThatATriggerKeeps"},
 	},
 	{
+		"a probe that takes a locked retry for a stuck one",
+		overlay.Change{File: shards + "/sql/audit_heads.sql", Old: `o.due, {{template "isLocked" .}}`, New: `o.due, false`},
+		test{shards, "TestOwnerAndOtherRelaysPassALockedRetryAndItsKey"},
+	},
+	{
 		"a probe that never returns to the beginning",
 		overlay.Change{File: shards + "/audit.go", Old: `p.store.lowRowSearches.Load() == p.searches`, New: `false`},
 		test{shards, "TestConformance/plain table/a probe sees a row below the positions of claims"},

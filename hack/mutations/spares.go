@@ -84,6 +84,11 @@ var spareMutations = []mutation{
 		test{pipeline, "TestRelayWhosePathHangsResignsUnderAnyLease"},
 	},
 	{
+		"a health check that takes a slow broker for a path that hangs",
+		overlay.Change{File: pipeline + "/resign.go", Old: `p.config.BrokerAnsweredAt()`, New: `time.Time{}`},
+		test{pipeline, "TestCheckWaitsForTheDeadlineWhileTheBrokerAnswers"},
+	},
+	{
 		"an idle relay that peeks until it loses its shards",
 		overlay.Change{File: pipeline + "/polling.go", Old: `max(untilIdleClaim, untilPeek)`, New: `event.IdleClaimEvery`},
 		test{pipeline, "TestNextStepClaimsBeforeARelayLosesItsShards"},

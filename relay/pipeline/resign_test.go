@@ -118,7 +118,7 @@ func TestRelayWhosePathHangsResignsUnderAnyLease(t *testing.T) {
 	endless := reply{after: time.Hour}
 	for name, c := range map[string]struct {
 		other, check reply
-		claimLeases  time.Duration
+		claimLeases  int
 		// resignsAt has a time for each of the leases, or zero to leave that lease out.
 		resignsAt []time.Duration
 	}{
@@ -134,7 +134,7 @@ func TestRelayWhosePathHangsResignsUnderAnyLease(t *testing.T) {
 			}
 			t.Run(fmt.Sprint(name, " ", lease), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					store := startTwoBatches(t, lease, c.claimLeases*lease, replies{"0": endless, "10": c.other}, c.check)
+					store := startTwoBatches(t, lease, time.Duration(c.claimLeases)*lease, replies{"0": endless, "10": c.other}, c.check)
 					time.Sleep(c.resignsAt[i] - 10*ms)
 					require.Zero(t, store.resignations.Load())
 					time.Sleep(20 * ms)

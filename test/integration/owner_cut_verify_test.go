@@ -125,7 +125,7 @@ func TestOwnerCutOffLeavesItsShardsToASpare(t *testing.T) {
 					stop := f.produceForKeys(keys)
 					cut(owner)
 					require.Eventually(t, func() bool { return spare.ownedShards() == shards.Count }, 2*longestTakeover, often)
-					require.Never(t, func() bool { return owner.ownedShards() > 0 }, cutLease, often)
+					requireNever(t, cutLease, func() bool { return owner.ownedShards() > 0 })
 					stop()
 					f.requireDeliveredWithin(longestTakeover)
 				})
@@ -160,12 +160,18 @@ func TestOwnerCutOffByAHangResignsAfterHalfALease(t *testing.T) {
 // usualLease is the default of the settings.
 const usualLease = 30 * time.Second
 
+// requireNever replaces require.Never, whose last query can outlive the test and then fail it.
+func requireNever(t *testing.T, d time.Duration, happens func() bool) {
+	t.Helper()
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(often) {
+		require.False(t, happens())
+	}
+}
+
 // requireKeepsShards watches the owner of all shards for that long.
 func (r *relay) requireKeepsShards(d time.Duration) {
 	r.f.t.Helper()
-	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(often) {
-		require.Equal(r.f.t, shards.Count, r.ownedShards())
-	}
+	requireNever(r.f.t, d, func() bool { return r.ownedShards() != shards.Count })
 	require.NotContains(r.f.t, r.log(), resignationLine)
 }
 
@@ -263,7 +269,7 @@ func TestOwnerCutOffTakesNoShareOfABacklog(t *testing.T) {
 	stop()
 	f.requireDeliveredWithin(longestTakeover)
 	f.spread(second.relay, third.relay)
-	require.Never(t, func() bool { return first.ownedShards() > 0 }, cutLease, often)
+	requireNever(t, cutLease, func() bool { return first.ownedShards() > 0 })
 	f.requireOnceInOrder()
 }
 
@@ -296,7 +302,7 @@ func TestOwnerCutOffLikeItsSpareKeepsTheShardsForAWhile(t *testing.T) {
 	second.awaitLog(resignationLine)
 	first.awaitShards(shards.Count)
 	second.heal()
-	require.Never(t, func() bool { return first.resignations() > 1 }, cutLease, often)
+	requireNever(t, cutLease, func() bool { return first.resignations() > 1 })
 	second.awaitShards(shards.Count)
 	stop()
 	f.requireDeliveredWithin(soon)
@@ -309,7 +315,7 @@ func TestOwnerCutOffWithoutASpareKeepsItsShards(t *testing.T) {
 	alone := f.startProxied(shards.Count)
 	stop := f.produceForKeys(200)
 	alone.drop()
-	require.Never(t, func() bool { return alone.ownedShards() == 0 }, longestTakeover, often)
+	requireNever(t, longestTakeover, func() bool { return alone.ownedShards() == 0 })
 	alone.heal()
 	stop()
 	f.requireDeliveredWithin(soon)
@@ -329,7 +335,7 @@ func TestOwnerCutOffIsReplacedByAnEarlierVersion(t *testing.T) {
 			stop := f.produceForKeys(50)
 			owner.drop()
 			other.awaitShards(shards.Count)
-			require.Never(t, func() bool { return owner.ownedShards() > 0 }, cutLease, often)
+			requireNever(t, cutLease, func() bool { return owner.ownedShards() > 0 })
 			stop()
 			f.requireDeliveredWithin(longestTakeover)
 		})
