@@ -351,14 +351,18 @@ func leaderKilled(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 
 // A producer still takes broker 1 for the leader, and the new leader lacks replicas. A clean stop
 // causes the same answers, but only for a moment.
-func formerLeader(t *testing.T, c *kafka.Cluster, a sarama.ClusterAdmin) {
+func formerLeader(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 	t.Helper()
 	const topic = "former"
 	replicated(t, c, topic, 1)
 	elect := func(replicas ...int32) {
 		require.NoError(t, c.Admin().AssignReplicas(topic, 0, replicas))
 		require.Eventually(t, func() bool {
-			_, _ = a.ElectLeaders(sarama.PreferredElection, map[string][]int32{topic: {0}})
+			// An admin keeps asking one broker, which may be the stopped one, so each try has its own.
+			if a, err := sarama.NewClusterAdmin(c.Addresses(), c.Admin().Config()); err == nil {
+				_, _ = a.ElectLeaders(sarama.PreferredElection, map[string][]int32{topic: {0}})
+				_ = a.Close()
+			}
 			partitions, err := c.Admin().DescribeTopic(topic)
 			return err == nil && partitions[0].Leader == replicas[0]
 		}, timeout, 100*time.Millisecond)
