@@ -134,7 +134,7 @@ func (p *Producer) deliver(ctx context.Context, owner *Producer, d *delivery, de
 	}
 }
 
-// Probe checks that the bootstrap servers are of one cluster, the fleet's topic exists, its leaders
+// Probe checks that no survey has found a second cluster, the fleet's topic exists, its leaders
 // are reachable and the broker issues producer ids. A refusal of that topic is no error while
 // another topic works. The error is a *Problem or the cause of a cancellation.
 func (p *Producer) Probe(ctx context.Context) error {
