@@ -20,13 +20,12 @@ import (
 // login. If several addresses or TLS modes were tried, the try that got furthest counts. Most steps
 // show only in the driver's error text, so tests check that wording.
 
-// stages lists where a try can end, earliest first, by its step or else by its code. Two stand
-// earlier than they occur, because they are normal beside the try that matters: a standby beside
-// the primary, and a refusal without TLS beside the try with it.
+// stages lists where a try can end, earliest first, by its step or else by its code. ReadOnly
+// stands earlier than it occurs, so that a standby does not hide the error of the primary.
 var stages = []string{
 	problem.DetailDNS, problem.DetailTCPUnanswered, problem.DetailTCPRefused, problem.DetailHandshake, problem.DetailNotPostgreSQL,
-	string(problem.Unreachable), problem.DetailNoTLS, string(problem.TLSFailed), problem.DetailHBAWithoutTLS, string(problem.ReadOnly),
-	problem.DetailTurnedAway, problem.DetailNotAccepting, problem.DetailHBA, string(problem.TLSTooWeak),
+	string(problem.Unreachable), problem.DetailNoTLS, string(problem.TLSFailed), string(problem.ReadOnly),
+	problem.DetailTurnedAway, problem.DetailNotAccepting, problem.DetailHBAWithoutTLS, problem.DetailHBA, string(problem.TLSTooWeak),
 	string(problem.DatabaseFailed), string(problem.AuthenticationFailed),
 }
 

@@ -150,6 +150,7 @@ func TestFurthestOfTwoHostsDecides(t *testing.T) {
 		{address: "no..name:5432"},
 		{testnet.UnusedAddress(t), problem.Unreachable, problem.DetailTCPRefused, "nothing listens"},
 		{host("57P03", "the database system is starting up"), problem.Unreachable, problem.DetailNotAccepting, "takes no logins"},
+		{host("28000", "no pg_hba.conf entry, no encryption"), problem.AuthenticationFailed, problem.DetailHBAWithoutTLS, "turn on TLS"},
 		{host("28000", "pg_hba.conf rejects connection"), problem.AuthenticationFailed, problem.DetailHBA, "add a line"},
 		{host("53300", "too many connections for role"), problem.DatabaseFailed, problem.DetailConnectionLimit, "max_connections"},
 		{host("28000", "PAM authentication failed"), problem.AuthenticationFailed, "", "user and password come from"},

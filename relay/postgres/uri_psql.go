@@ -108,14 +108,17 @@ func filesInURL(url string) (files settings.TLS) {
 
 // triesOf returns the errors of a failed connection, at least one. With sslmode prefer the driver
 // tries each address twice, with TLS and without. So triesOf drops repeated errors, and also the
-// server's refusal of TLS, which is not why such a connection has failed.
+// server's refusal of one of the two ways, which is not why such a connection has failed.
 func triesOf(connect *pgconn.ConnectError) (tries []error) {
 	isTLSOptional := slices.ContainsFunc(connect.Config.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.TLSConfig == nil })
 	if joined, ok := connect.Unwrap().(interface{ Unwrap() []error }); ok {
 		for _, try := range joined.Unwrap() {
 			repeats := slices.ContainsFunc(tries, func(earlier error) bool { return earlier.Error() == try.Error() })
 			fallsBack := isTLSOptional && mentions(try, refusedTLS)
-			if !repeats && !fallsBack {
+			address, _, _ := strings.Cut(try.Error(), " ")
+			isSecond := slices.ContainsFunc(tries, func(earlier error) bool { return strings.HasPrefix(earlier.Error(), address+" ") })
+			lacksTLS := isSecond && loginStep(try) == problem.DetailHBAWithoutTLS
+			if !repeats && !fallsBack && !lacksTLS {
 				tries = append(tries, try)
 			}
 		}
