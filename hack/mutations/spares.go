@@ -80,13 +80,18 @@ var spareMutations = []mutation{
 	},
 	{
 		"a health check that comes too early to count under a long lease",
-		overlay.Change{File: pipeline + "/resign.go", Old: `untilCheck() > 0`, New: `false`},
+		overlay.Change{File: pipeline + "/resign.go", Old: `toleratedSilence(leased.batch.Lease) - overdueCheckTimeout`, New: `time.Duration(0)`},
 		test{pipeline, "TestRelayWhosePathHangsResignsUnderAnyLease"},
 	},
 	{
 		"a health check that takes a slow broker for a path that hangs",
 		overlay.Change{File: pipeline + "/resign.go", Old: `p.config.BrokerAnsweredAt()`, New: `time.Time{}`},
 		test{pipeline, "TestCheckWaitsForTheDeadlineWhileTheBrokerAnswers"},
+	},
+	{
+		"a failed health check that counts although the broker has answered",
+		overlay.Change{File: pipeline + "/resign.go", Old: `untilCheck() <= 0`, New: `true`},
+		test{pipeline, "TestFailedCheckDoesNotCountIfTheBrokerHasAnsweredMeanwhile"},
 	},
 	{
 		"an idle relay that peeks until it loses its shards",

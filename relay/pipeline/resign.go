@@ -111,12 +111,12 @@ func (p *Pipeline) resignIfUnanswered(ctx context.Context, leased *leasedBatch, 
 	return true
 }
 
-// checkOverdue checks the broker once, in the last seconds of the tolerated silence. It runs beside
+// checkOverdue checks the broker in the last seconds of the tolerated silence. It runs beside
 // the renewal of the lease, and ends with it. On connections that hang, the send itself fails only
 // after several timeouts in a row, whose sum depends on the number of brokers.
 //
 // A broker that answers slowly would fail the check too, because that takes several requests. So
-// while answers arrive, the check waits for the batch's first deadline.
+// until the batch's first deadline, each answer postpones the check, or voids a running one.
 func (p *Pipeline) checkOverdue(ctx context.Context, leased *leasedBatch) {
 	if _, isByShard := p.config.Store.(ShardStore); !isByShard {
 		return
@@ -126,16 +126,21 @@ func (p *Pipeline) checkOverdue(ctx context.Context, leased *leasedBatch) {
 		untilUnanswered := min(shortestSilence-time.Since(p.config.BrokerAnsweredAt()), time.Until(deadline(leased.batch)))
 		return max(checkAfter-p.acknowledgements.silenceSince(leased.batch.Started), untilUnanswered)
 	}
-	for untilCheck() > 0 {
-		if err := job.SleepExactly(ctx, untilCheck()); err != nil {
+	for ctx.Err() == nil {
+		if untilCheck() > 0 {
+			_ = job.SleepExactly(ctx, untilCheck()) // The loop notices the end of ctx.
+			continue
+		}
+		bounded, cancel := context.WithTimeout(ctx, overdueCheckTimeout)
+		err := p.config.CheckBroker(bounded)
+		<-bounded.Done() // A quick failure would otherwise come too early to count.
+		cancel()
+		if err == nil || ctx.Err() != nil {
 			return
 		}
-	}
-	bounded, cancel := context.WithTimeout(ctx, overdueCheckTimeout)
-	defer cancel()
-	err := p.config.CheckBroker(bounded)
-	<-bounded.Done() // A quick failure would otherwise come too early to count.
-	if err != nil && ctx.Err() == nil {
-		p.resignIfUnanswered(ctx, leased, err)
+		if untilCheck() <= 0 {
+			p.resignIfUnanswered(ctx, leased, err)
+			return
+		}
 	}
 }

@@ -161,6 +161,23 @@ func TestCheckWaitsForTheDeadlineWhileTheBrokerAnswers(t *testing.T) {
 	}
 }
 
+func TestFailedCheckDoesNotCountIfTheBrokerHasAnsweredMeanwhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const lease = 30 * time.Second
+		late, firstAnswer := reply{after: 20 * time.Second}, time.Now().Add(13*time.Second)
+		store := startTwoBatches(t, lease, 4*lease, replies{"0": late, "10": late}, reply{after: time.Hour}, func(c *Config) {
+			c.BrokerAnsweredAt = func() time.Time {
+				if time.Now().Before(firstAnswer) {
+					return time.Time{}
+				}
+				return firstAnswer
+			}
+		})
+		time.Sleep(lease)
+		require.Zero(t, store.resignations.Load())
+	})
+}
+
 func TestRelayWhoseBatchesAreOnlyLateKeepsItsShards(t *testing.T) {
 	for _, lease := range leases {
 		inTime := lease/2 - time.Second
