@@ -55,7 +55,7 @@ func (a *acknowledgements) missed(leased *leasedBatch) (lastAt time.Time, should
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	b, hasFailedBefore := leased.batch, !a.missingSince.IsZero()
-	hasPaused := b.Started.Sub(a.missedAt) > b.Lease // A time as a spare is not the broker's silence.
+	hasPaused := b.Started.Sub(a.missedAt) > b.Lease // A relay sends nothing while it is a spare.
 	if !hasFailedBefore || hasPaused || b.Started.Before(a.missingSince) {
 		a.missingSince = b.Started
 	}
