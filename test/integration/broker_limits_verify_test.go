@@ -28,6 +28,7 @@ func TestBrokerLimits(t *testing.T) {
 	}{{"request size", smallRequests}, {"too few replicas", oneTopicLacksReplicas}, {"quota", produceQuota}} {
 		for _, preset := range bothWays {
 			t.Run(part.name+"/"+string(preset), func(t *testing.T) {
+				require.NoError(t, cluster.StartBroker(t.Context(), 2)) // A failed subtest may have left it stopped.
 				f := newFleetOf(t, sharedDatabase(t), preset).failAtFirstRefusal()
 				f.Settings.Kafka = settings.Kafka{BootstrapServers: cluster.Addresses(), Compression: settings.CompressionNone}
 				f.Settings.BatchSize = 500

@@ -237,8 +237,11 @@ func electionErrors(results map[int32]*sarama.PartitionResult) error {
 	return errors.Join(errs...)
 }
 
-// awaitAllBrokers repeats check until it succeeds for every reachable broker.
+// awaitAllBrokers repeats check until it succeeds for every reachable broker. It sets its own time
+// limit, because a test's context has none, and a replica on a stopped broker never gets in sync.
 func (c Cluster) awaitAllBrokers(ctx context.Context, check func(address string) error) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
 	for _, address := range c.Addresses {
 		for {
 			err := check(address)
