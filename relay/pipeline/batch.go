@@ -108,8 +108,7 @@ func (c *claimer) dispatch(ctx context.Context, b event.Batch, claimedAsPoison b
 	if len(b.Events) == 0 {
 		return
 	}
-	leased := c.startRenewal(ctx, b, claimedAsPoison)
-	leased.claimsBefore = c.deferred.claims.Load()
+	leased := c.startRenewal(ctx, b, c.deferred.claims.Load(), claimedAsPoison)
 	if ctx.Err() == nil {
 		select {
 		case c.claimed <- leased:
@@ -296,8 +295,7 @@ func (m shardMode) trySettleWithClaim(workCtx context.Context, attempted attempt
 	claimsBefore := m.deferred.claims.Load()
 	b, settled := m.settleAndClaim(workCtx, attempted)
 	if len(b.Events) > 0 {
-		next = m.startRenewal(workCtx, b, false)
-		next.claimsBefore = claimsBefore
+		next = m.startRenewal(workCtx, b, claimsBefore, false)
 	}
 	if settled {
 		m.inFlight.end(attempted.batch)

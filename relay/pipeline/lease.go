@@ -23,7 +23,8 @@ const (
 
 // leasedBatch is a claimed batch with the current end of its lease. One goroutine at a time sends
 // or settles it. The renewal runs beside that goroutine: it changes only deadline, end and
-// leaseLost, and reads no payloads or headers.
+// leaseLost, and reads no payloads or headers. It may begin at once, so the fields that it reads
+// are set before its timer starts.
 type leasedBatch struct {
 	batch event.Batch
 	// deadline is when sending must have ended.
@@ -57,8 +58,10 @@ func deadline(b event.Batch) time.Time {
 }
 
 // startRenewal renews the lease of b until stopRenewal, also during a shutdown's grace period.
-func (p *Pipeline) startRenewal(ctx context.Context, b event.Batch, claimedAsPoison bool) *leasedBatch {
-	leased := &leasedBatch{batch: b, claimedAsPoison: claimedAsPoison, deadline: event.NewDeadline(deadline(b)), end: leaseEnd(b)}
+func (p *Pipeline) startRenewal(ctx context.Context, b event.Batch, claimsBefore uint64, claimedAsPoison bool) *leasedBatch {
+	leased := &leasedBatch{
+		batch: b, claimsBefore: claimsBefore, claimedAsPoison: claimedAsPoison, deadline: event.NewDeadline(deadline(b)), end: leaseEnd(b),
+	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	leased.cancelRenewal = cancel
 	p.inFlight.begin(b)
