@@ -94,8 +94,18 @@ func TestNextStepRunsInThePodThatTheOperatorNames(t *testing.T) {
 		return fleet.Summarize(relay, time.Now()).WithFlags([]string{"--context", "c"}).Next
 	}
 	assert.Contains(t, nextFor("orders-relay-5d8-x2"),
-		"`kubectl exec -n shop orders-relay-5d8-x2 --context c -- /relayfleet schema check --config /etc/relayfleet/settings/settings.yaml`")
+		"`kubectl exec -n shop orders-relay-5d8-x2 -c relay --context c -- /relayfleet schema check --config /etc/relayfleet/settings/settings.yaml`")
 	assert.NotContains(t, nextFor("$(date)"), "kubectl exec")
+}
+
+func TestNextStepNamesTheContainerEvenIfTheOperatorDoesNot(t *testing.T) {
+	relay := fleetWith("Ready", "False", "PermissionDenied")
+	plugintest.SetCondition(relay, "SchemaValid", metav1.ConditionFalse, "PermissionDenied",
+		"run `kubectl exec -n shop pod -- /relayfleet schema check --config settings.yaml`")
+	assert.Contains(t, fleet.Summarize(relay, time.Now()).Next, "`kubectl exec -n shop pod -c relay -- /relayfleet schema check --config settings.yaml`")
+
+	relay = fleetWith("Ready", "False", "ProvisionFailed", "Provisioned", "False", "ProvisionFailed")
+	assert.Contains(t, fleet.Summarize(relay, time.Now()).Next, "`kubectl logs -n shop job/orders-provision -c provision`")
 }
 
 func TestStatusSaysWhenTheOperatorIsGone(t *testing.T) {

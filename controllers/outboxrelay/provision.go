@@ -220,7 +220,7 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	message := fmt.Sprintf("Job %q has failed and will be retried: %s", job.Name, remedy.Message)
 	shortestDelay := shortestProvisionDelay
 	if failure.Code.IsMappingMismatch(failure.Details) {
-		message += remedies.SuggestionNote("`kubectl logs -n " + job.Namespace + " job/" + job.Name + "`")
+		message += remedies.SuggestionNote(resources.ProvisionLogCommand(job.Namespace, job.Name))
 		// A retry deletes the log that the user needs. A corrected spec still replaces the Job at once.
 		shortestDelay = longestProvisionDelay
 	}

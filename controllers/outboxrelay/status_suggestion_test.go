@@ -22,7 +22,7 @@ func TestEveryMappingMismatchLeadsToSuggest(t *testing.T) {
 		problem.PresetMismatch, problem.ColumnsMissing, problem.ColumnsMistyped, problem.ColumnsUnwritable,
 		problem.StatusUnmapped, problem.StatusNotAllowed, problem.IDNotUnique,
 	} {
-		assert.Contains(t, commandFor(code), "current -- /relayfleet schema suggest --spec", code)
+		assert.Contains(t, commandFor(code), "current -c relay -- /relayfleet schema suggest --spec", code)
 	}
 	assert.Contains(t, commandFor(problem.ColumnsMissing, problem.DetailMarkLost), "schema check")
 	assert.Contains(t, commandFor(problem.PermissionDenied), "schema check")

@@ -39,14 +39,28 @@ func CredentialVolumesOf(pod *corev1.PodSpec) (own []corev1.Volume) {
 
 // ExecCommand returns a command, in backticks, that runs relayfleet with a relay's settings and
 // credentials. It names a pod, because for a Deployment kubectl prefers the oldest pod, which
-// during a rollout has the previous configuration.
+// during a rollout has the previous configuration. It names the container, because a service mesh
+// may put its proxy first.
 func ExecCommand(namespace, pod, arguments string) string {
-	return fmt.Sprintf("`kubectl exec -n %s %s -- /relayfleet %s --config %s/%s`",
-		namespace, pod, arguments, settingsDirectory, SettingsKey)
+	return fmt.Sprintf("`kubectl exec -n %s %s -c %s -- /relayfleet %s --config %s/%s`",
+		namespace, pod, ContainerName, arguments, settingsDirectory, SettingsKey)
 }
 
-var execCommand = regexp.MustCompile("`kubectl exec -n [a-z0-9-]+ [a-z0-9][a-z0-9.-]* -- /relayfleet schema (check|suggest) [\\w ./=-]+`")
+// ProvisionLogCommand returns a command, in backticks, that prints the log of the provision Job.
+func ProvisionLogCommand(namespace, job string) string {
+	return fmt.Sprintf("`kubectl logs -n %s job/%s -c %s`", namespace, job, ProvisionContainer)
+}
+
+// execCommand also matches the command of an older operator, which names no container.
+var execCommand = regexp.MustCompile("(`kubectl exec -n [a-z0-9-]+ [a-z0-9][a-z0-9.-]*)(?: -c " + ContainerName + ")?" +
+	"( -- /relayfleet schema (check|suggest) [\\w ./=-]+`)")
 
 // FindExecCommand returns the ExecCommand for schema check or schema suggest in a condition's
 // message, or "". The result contains nothing that a shell would interpret.
-func FindExecCommand(message string) string { return execCommand.FindString(message) }
+func FindExecCommand(message string) string {
+	parts := execCommand.FindStringSubmatch(message)
+	if parts == nil {
+		return ""
+	}
+	return parts[1] + " -c " + ContainerName + parts[2]
+}

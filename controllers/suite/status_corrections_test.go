@@ -56,7 +56,7 @@ func TestMistakesAreCorrectedOneAfterTheOther(t *testing.T) {
 			f.requireNoReason(tc.first)
 			pod := f.podFrom(o, f.deployment().Spec.Template, schemaProblem(tc.second))
 			ready := f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, string(tc.second))
-			require.Contains(t, ready.Message, "kubectl exec -n "+f.namespace+" "+pod.Name+" -- ")
+			require.Contains(t, ready.Message, "kubectl exec -n "+f.namespace+" "+pod.Name+" -c relay -- ")
 			require.NotContains(t, ready.Message, "some of the relays")
 			f.requireNoReason(tc.first)
 

@@ -80,7 +80,7 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 	}
 	const printsFields = "This prints the fields for your manifest: "
 	in := " -n " + relay.Namespace
-	jobLog := "`kubectl logs" + in + " job/" + resources.ProvisionName(relay) + "`."
+	jobLog := resources.ProvisionLogCommand(relay.Namespace, resources.ProvisionName(relay)) + "."
 	switch {
 	case reason == conditions.ReasonPodsRefused:
 		return ""
