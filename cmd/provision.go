@@ -78,7 +78,7 @@ func (f *provisionFlags) run(ctx context.Context, stderr io.Writer) error {
 		failure := f.provision(ctx, s, log)
 		switch {
 		case failure == nil:
-			log.Info("nothing is missing")
+			log.Info("provisioning has finished")
 			return f.writeResult(report.ProvisionFailure{})
 		case ctx.Err() != nil:
 			return errInterrupted

@@ -69,6 +69,13 @@ database: {uriFile: %s, tls: {caFile: %s}}, kafka: {bootstrapServers: ["127.0.0.
 	require.NoError(t, conn.QueryRow(t.Context(), "SELECT sent_at IS NOT NULL FROM old").Scan(&skipped))
 	require.True(t, skipped)
 
+	_, err = conn.Exec(t.Context(), "DROP INDEX outbox_due; CREATE INDEX outbox_due ON outbox (id)")
+	require.NoError(t, err)
+	plan, err := run(t, "schema", "apply", "--config", outbox, "--uri-file", uri("shop", "owner"), "--dry-run")
+	require.NoError(t, err)
+	require.Contains(t, plan, `warning IndexDifferent: index "outbox_due"`)
+	require.NotContains(t, plan, "nothing is missing")
+
 	_, err = conn.Exec(t.Context(), `RESET ROLE; ALTER TABLE old OWNER TO postgres; REVOKE ALL ON old FROM relay;
 		GRANT ALL ON old TO owner; GRANT SELECT ON old_id_seq TO owner`)
 	require.NoError(t, err)

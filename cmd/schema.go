@@ -129,7 +129,9 @@ column in batches, and for --existing-rows skip.`,
 				shown, _ := checker.WithDestination(c.Context(), left, s)
 				return errors.Join(writeReport(c.ErrOrStderr(), "text", shown), verdict(left))
 			case !missing:
-				fmt.Fprintln(c.ErrOrStderr(), "nothing is missing")
+				if lacksIndex := left.NoteIndexes(changes.Note); !lacksIndex {
+					fmt.Fprintln(c.ErrOrStderr(), "nothing is missing")
+				}
 			}
 			left.NoteUnpublishedColumns(changes.Note)
 			return nil

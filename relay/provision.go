@@ -77,6 +77,7 @@ func ProvisionTable(
 	err = cmp.Or(err, schema.Blocks(found.Findings))
 	switch {
 	case err == nil:
+		found.NoteIndexes(changes.Note)
 		return nil
 	case postgres.Classify(err).Code == problem.PermissionDenied:
 		return failedStep(report.StepTable, pipeline.Database, err)

@@ -171,7 +171,7 @@ var Catalog = []Condition{
 			"If it fails, the operator runs it again within two minutes. " +
 			"The reason may also come from DatabaseReachable, SchemaValid or BrokerReachable.",
 		Reasons: []Reason{
-			{ReasonProvisioned, "True", "Everything already existed or has been created.", ""},
+			{ReasonProvisioned, "True", "The Job has succeeded. The message warns if the relays still lack an index.", ""},
 			{
 				ReasonProvisioning, "False",
 				"The Job is running. Building an index on a large table can take a while.",

@@ -59,7 +59,7 @@ func (r *reconciler) provision(ctx context.Context, s *relayScope) error {
 	needsRepair := isDone && !s.relay.Spec.Suspend && s.needsReprovisioning()
 	switch {
 	case isDone && !needsRepair:
-		s.provisioning = provisioned(inputs)
+		s.provisioning = s.provisioned(inputs)
 		s.state.provisionFailure = nil
 		return r.removeProvisionJob(ctx, s, true)
 	case s.relay.Spec.Suspend:
@@ -80,8 +80,12 @@ func (r *reconciler) provision(ctx context.Context, s *relayScope) error {
 	return err
 }
 
-func provisioned(inputs string) provisioning {
-	return provisioning{metav1.ConditionTrue, conditions.ReasonProvisioned, "everything that spec.provision asks for is in place", inputs}
+// provisioned is the result after a successful Job. The relays may lack an index all the same,
+// because the Job leaves one alone that the user has changed.
+func (s *relayScope) provisioned(inputs string) provisioning {
+	aboutIndexes := slices.DeleteFunc(s.observation.Findings(), func(c problem.Code) bool { return !c.IsAboutNeededIndex() })
+	message := "the Job for spec.provision has succeeded" + remedies.WarningsNote(aboutIndexes)
+	return provisioning{metav1.ConditionTrue, conditions.ReasonProvisioned, message, inputs}
 }
 
 // needsReprovisioning reports whether the relays find something missing that another run of the Job
@@ -206,7 +210,7 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	_ = json.Unmarshal([]byte(exit.Message), &result) // A pod that was killed has no message, and gets the general remedy.
 	r.recordCreated(s, job.UID, result.Created)
 	if exit.ExitCode == 0 {
-		s.provisioning = provisioned(inputs)
+		s.provisioning = s.provisioned(inputs)
 		s.state.provisionFailure = nil
 		if !isRepair {
 			return nil

@@ -14,6 +14,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // endProvision ends the Job's container, as a kubelet reports it. The Job itself stays active, as
@@ -80,6 +81,9 @@ func TestProvisionRunsBeforeTheRelaysThatNeedIt(t *testing.T) {
 	f.endProvision(job, 0, "", 0)
 	f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionTrue, "Provisioned")
 	require.NotEqual(t, first.Spec.Template, f.deployment().Spec.Template)
+
+	f.setReport(o, pod, func(r *report.Report) { r.Findings = []problem.Code{problem.IndexDifferent} })
+	f.waitForText(v1alpha1.ConditionProvisioned, "Provisioned", "relayfleet schema apply builds the right one (IndexDifferent)")
 
 	f.setReport(o, pod, schemaProblem(problem.TableMissing, problem.DetailCrashes))
 	require.NotContains(t, asJSON(jobs.job(job.Name, job.UID)), "--existing-rows", "a repair must not skip a backlog")

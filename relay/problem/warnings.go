@@ -164,9 +164,10 @@ var (
 	})
 	IndexDifferent = define("IndexDifferent", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "an index is not defined the way that relays need it",
+		Message: "an index is not defined the way that relays need it; if the key has changed, relayfleet schema apply builds the right one",
 		Meaning: "An index has the expected name, but different columns or a different predicate. " +
-			"An equivalent index under another name is fine.",
+			"An equivalent index under another name is fine. " +
+			"`schema apply` replaces an index that was [built for another key](../guides/tables.md#change-the-key).",
 	})
 	PlanUnsuitable = define("PlanUnsuitable", Row{
 		Dependency: Schema, Severity: Warning,
@@ -293,3 +294,8 @@ var VacuumTruncates = define("VacuumTruncates", Row{
 	Meaning: "The table, a partition, `relayfleet_journal` or `relayfleet_crashes` lacks `vacuum_truncate = false`, " +
 		"so autovacuum can [cancel a dump on a standby](../operations/database.md#truncation). `schema apply` sets the option.",
 })
+
+// IsAboutNeededIndex says whether the code is a warning that relays lack one of their indexes.
+func (c Code) IsAboutNeededIndex() bool {
+	return c == IndexMissing || c == IndexInvalid || c == IndexDifferent
+}

@@ -118,6 +118,9 @@ func (p *planner) planAll(ctx context.Context) error {
 	if err := p.planFixes(ctx); err != nil {
 		return err
 	}
+	if err := p.noteOutdatedIndexes(ctx); err != nil {
+		return err
+	}
 	p.planAuditColumn()
 	if err := p.planGrants(ctx); err != nil {
 		return err
@@ -230,6 +233,26 @@ func (p *planner) noteRows(ctx context.Context, choice string) error {
 	sentence, err := rules.DescribeRows(ctx, p.db, p.facts, choice)
 	p.note(sentence)
 	return err
+}
+
+// noteOutdatedIndexes says how to drop the indexes of a previous key. Apply leaves that to the
+// user, because relays with the previous settings may still be running.
+func (p *planner) noteOutdatedIndexes(ctx context.Context) error {
+	var drops []string
+	for _, wanted := range p.facts.StoreSQL().Indexes(p.facts.Layout) {
+		outdated, err := facts.FindOutdatedIndexes(ctx, p.db, p.facts, wanted)
+		if err != nil {
+			return err
+		}
+		for _, name := range outdated {
+			drops = append(drops, ddl.DropIndex(p.facts, name))
+		}
+	}
+	if len(drops) > 0 {
+		p.note("some indexes were built for another key, and slow inserts down; " +
+			"once all relays have the new settings, run these statements one at a time: " + strings.Join(drops, " "))
+	}
+	return nil
 }
 
 // planAuditColumn adds the column discarded_row to an audit table that lacks it. No rule reports

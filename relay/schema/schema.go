@@ -90,6 +90,18 @@ func (r Report) NoteUnpublishedColumns(note func(sentence string)) {
 	}
 }
 
+// NoteIndexes calls note with each finding about an index that relays need and lack. It reports
+// whether there is one.
+func (r Report) NoteIndexes(note func(sentence string)) (found bool) {
+	for _, f := range r.Findings {
+		if f.Code.IsAboutNeededIndex() {
+			found = true
+			note(fmt.Sprintf("warning %s: %s; relayfleet schema check prints the fix", f.Code, f.Message))
+		}
+	}
+	return found
+}
+
 // Refusal returns the first blocking finding that Apply cannot fix, as an *problem.Problem; nil
 // without one.
 func (r Report) Refusal() error {

@@ -101,19 +101,24 @@ func readAheadComparisons(ctx context.Context, db *Session, f Facts, wanted []sq
 
 // FindEquivalentIndex returns the name of a valid index equivalent to w, or "".
 func FindEquivalentIndex(ctx context.Context, db *Session, f Facts, w sqlstore.Index) (string, error) {
-	d := parseIndex(w.Create, f.Table.SQL())
 	for _, i := range append([]Index{f.Index(w.Name)}, f.Indexes...) { // The default name usually spares the other comparisons.
-		if !i.mayServe(d) {
-			continue
-		}
-		same, err := db.QueryBool(ctx, comparison(f, i, d))
-		// A match or a real failure ends the search. An expression that cannot be evaluated only
-		// means that this index differs.
-		if same || (err != nil && !IsExpressionError(err)) {
+		if same, err := isEquivalent(ctx, db, f, i, w); same || err != nil {
 			return i.Name, err
 		}
 	}
 	return "", nil
+}
+
+func isEquivalent(ctx context.Context, db *Session, f Facts, i Index, w sqlstore.Index) (bool, error) {
+	d := parseIndex(w.Create, f.Table.SQL())
+	if !i.mayServe(d) || !f.hashesAlike(i.Keys[0], d.keys[0]) {
+		return false, nil
+	}
+	same, err := db.QueryBool(ctx, comparison(f, i, d))
+	if IsExpressionError(err) { // An expression that cannot be evaluated only means that the index differs.
+		return false, nil
+	}
+	return same, err
 }
 
 // mayServe says whether i is a valid B-tree whose first keys have the sort order of d. Further keys

@@ -15,23 +15,30 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
-// Indexes reports each index that relays need and the table lacks. It queries the database only to
-// choose index names that are not taken yet.
+// Indexes reports each index that relays need and the table lacks.
 func Indexes(ctx context.Context, db *facts.Session, f facts.Facts) (found []Finding, _ error) {
 	statements, err := ddl.CreateIndexes(ctx, db, f, f.MissingIndexes)
 	if err != nil {
 		return nil, err
 	}
 	for i, wanted := range f.MissingIndexes {
-		found = append(found, indexFinding(f, wanted, statements[i]))
+		outdated, err := facts.FindOutdatedIndexes(ctx, db, f, wanted)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, indexFinding(f, wanted, outdated, statements[i]))
 	}
 	return found, nil
 }
 
-func indexFinding(f facts.Facts, wanted sqlstore.Index, statements []string) Finding {
+func indexFinding(f facts.Facts, wanted sqlstore.Index, outdated, statements []string) Finding {
 	found := Finding{Severity: Warning, Statements: statements, additive: true}
 	existing := f.IndexByDefaultName(wanted.Name)
 	switch name := quoted(existing.Name); {
+	case len(outdated) > 0:
+		found.Code = problem.IndexDifferent
+		found.Message = fmt.Sprintf("index %s, for %s, was built for another key", quoted(outdated[0]), wanted.Serves)
+		found.Advice = "run relayfleet schema apply, which builds the right one and prints how to drop the other; writers are not blocked"
 	case existing.Name == "":
 		found.Code = problem.IndexMissing
 		found.Message = fmt.Sprintf("there is no index for %s: these statements scan far more rows than they need", wanted.Serves) +
