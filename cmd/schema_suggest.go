@@ -74,6 +74,7 @@ func suggestFor(ctx context.Context, s settings.Settings, name string) (suggest.
 	if err != nil {
 		return suggest.Suggestion{}, suggest.Output{}, err
 	}
+	suggestion = suggestion.KeepingAtLeast(s.Retention)
 	return suggestion, previewApply(ctx, suggestion, s.Database), nil
 }
 
@@ -100,17 +101,17 @@ func readTable(ctx context.Context, database settings.Database, name string) (su
 // previewApply returns the statements and warnings of a dry run of `schema apply`. A failed dry run
 // is only another warning, because the suggestion is still useful.
 func previewApply(ctx context.Context, suggestion suggest.Suggestion, database settings.Database) (o suggest.Output) {
+	const scope = "With the suggested fields: " // The user's present settings may send and delete other rows.
 	changes := schema.Changes{
 		DryRun: true,
 		Show:   func(statement string) { o.Statements = append(o.Statements, statement) },
-		Note:   func(sentence string) { o.Problems = append(o.Problems, sentence+".") },
+		Note:   func(sentence string) { o.Problems = append(o.Problems, scope+sentence+".") },
 	}
 	checked, err := dryRun(ctx, suggestion.Assumed(), database, changes)
 	o.NeedsChoiceOfRows = suggestion.ByShard && suggestion.HasRows && checked.NeedsChoiceOfRows()
 	isAboutHistory := func(f schema.Finding) bool { return f.Code == problem.StatusUnmapped }
 	if i := slices.IndexFunc(checked.Findings, isAboutHistory); err == nil && i >= 0 {
-		o.Problems = append(o.Problems,
-			"schema apply needs --existing-rows publish, which is assumed here, or skip: "+checked.Findings[i].Message)
+		o.Problems = append(o.Problems, scope+suggest.PreviewAssumesPublish+": "+checked.Findings[i].Message)
 		o.NeedsChoiceOfRows = true
 		changes.ExistingRows, changes.Note = schema.PublishRows, nil
 		checked, err = dryRun(ctx, suggestion.Assumed(), database, changes)

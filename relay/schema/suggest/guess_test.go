@@ -285,8 +285,8 @@ func TestSpecKeepsRowsThatTheUserKeepsAndHintsAtRouting(t *testing.T) {
 	require.NoError(t, err)
 	present := settings.Settings{Topic: "orders"}
 	require.Contains(t, s.Spec(present, Output{}), "policy: Delete")
-	present.Retention.Policy = settings.RetentionKeep
-	spec := s.Spec(present, Output{})
+	assert.Contains(t, s.KeepingAtLeast(settings.Retention{SentSeconds: 600, Statuses: []string{"4"}}).Spec(present, Output{}), "policy: Keep")
+	spec := s.KeepingAtLeast(settings.Retention{Policy: settings.RetentionKeep}).Spec(present, Output{})
 	assert.Contains(t, spec, "policy: Keep")
 	assert.NotContains(t, spec, "Delete")
 	assert.Contains(t, spec, "If channel holds each row's own topic")

@@ -7,6 +7,12 @@ import (
 	"time"
 )
 
+// These phrases tell the user how to decide about existing rows. Spec rewords them.
+const (
+	choosePublish       = "give schema apply --existing-rows publish"
+	choosePublishOrSkip = choosePublish + " or --existing-rows skip"
+)
+
 // guessMark maps the column that tells published rows from waiting ones, for claims by shard.
 func (g *guesser) guessMark(s state) {
 	if s.mark == nil {
@@ -31,11 +37,10 @@ func (g *guesser) guessMark(s state) {
 			"Write %[1]s if it is NULL until a row is published, and %ssent_at if the application sets it with the insert.",
 			name, ownPrefix))
 	case !s.mark.isOwn() && g.looksUnused(s, isWaiting):
-		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf(
-			"%s To go on, write %s, and give schema apply --existing-rows publish or --existing-rows skip.", unusedMark, name))
+		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("%s To go on, write %s, and %s.", unusedMark, name, choosePublishOrSkip))
 	case g.looksLikeClaim(s):
 		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf(claimMark+" Write %[1]s if these rows are published. "+
-			"Otherwise write %ssent_at, and give schema apply --existing-rows publish.", name, ownPrefix))
+			"Otherwise write %ssent_at, and %s.", name, ownPrefix, choosePublish))
 	case !s.mark.isOwn() && g.predatesMark(s, isWaiting, s.mark.isSet):
 		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("%s If so, set %s in them first. To go on, write %[2]s.", lateMark, name))
 	default:
@@ -62,7 +67,7 @@ func (g *guesser) possibleMarks() []*Column {
 
 func (g *guesser) guessWithoutMark(s state) {
 	const own = ownPrefix + "sent_at"
-	const answer = "write " + own + ", and give schema apply --existing-rows publish or --existing-rows skip."
+	const answer = "write " + own + ", and " + choosePublishOrSkip + "."
 	possible := where(g.possibleMarks(), func(c *Column) bool { return len(c.values()) > 0 })
 	unusable := slices.IndexFunc(possible, func(c *Column) bool { return !serves("sent_at")(c) && c.startsNull() })
 	hasHistory := s.created == nil || g.hasOldRow(s)

@@ -30,6 +30,9 @@ const (
 	PreviewNeedsAnswers = "What schema apply would run depends on the open points; its --dry-run shows it afterwards."
 )
 
+// PreviewAssumesPublish begins the problem of a table that may have an unmapped mark.
+const PreviewAssumesPublish = "schema apply needs --existing-rows publish, which is assumed here, or skip"
+
 // keyOrder is the order of the keys in the YAML: first the parts of the record, then the columns
 // that relays write.
 var keyOrder = strings.Fields(`topic template preset id eventID partitionKey sequence

@@ -7,15 +7,19 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
+// flagsToFields rewords advice about schema apply for a user who edits an OutboxRelay.
+var flagsToFields = strings.NewReplacer(
+	choosePublishOrSkip, "set provision.table.existingRows to Publish or Skip",
+	choosePublish, "set provision.table.existingRows to Publish",
+	PreviewAssumesPublish, "provision.table.existingRows must be Publish, which is assumed here, or Skip",
+	"With --existing-rows publish", "With Publish",
+)
+
 // Spec renders the fields to merge into the OutboxRelay that has the present settings. It leaves
 // out what the user has decided: the table, the topic and the connections.
 func (s Suggestion) Spec(present settings.Settings, o Output) string {
 	hasTopic := present.Topic != "" || present.TopicFrom.Template != ""
 	s.Entries = slices.DeleteFunc(s.sortedEntries(), func(e Entry) bool { return hasTopic && strings.HasPrefix(e.Key, "topic") })
-	if present.Retention.Policy == settings.RetentionKeep { // A guess must not delete rows that the user keeps.
-		s.Entries = slices.DeleteFunc(s.Entries, func(e Entry) bool { return strings.HasPrefix(e.Key, "retention.") })
-		s.Entries = append(s.Entries, Entry{Key: "retention.policy", Value: string(settings.RetentionKeep), Why: "Published rows stay."})
-	}
 	if present.Delivery == settings.ExactlyOnce && !s.ByShard {
 		s.Entries = append(s.Entries, Entry{
 			Key: "delivery", Value: string(settings.AtLeastOnce),
@@ -36,13 +40,16 @@ func (s Suggestion) Spec(present settings.Settings, o Output) string {
 		d.comment(note)
 	}
 	for _, e := range s.Entries {
-		e.Key = "spec." + e.Key
+		e.Key, e.Why = "spec."+e.Key, flagsToFields.Replace(e.Why)
 		d.entry(e)
 	}
 	d.path = nil
 	writeNextSteps(&d, o)
 	// The SQL is left out, because it would push the fields off the screen.
 	problems := where(o.Problems, func(p string) bool { return p != PreviewNeedsOwner && p != PreviewNeedsAnswers })
+	for i, p := range problems {
+		problems[i] = flagsToFields.Replace(p)
+	}
 	writePreview(&d, Output{Problems: problems})
 	return d.String()
 }
@@ -57,8 +64,8 @@ func writeNextSteps(d *document, o Output) {
 		d.comment("SECRET holds the connection URI of the table's owner. If the relays' login is the owner, table: {} is enough.")
 	}
 	if o.NeedsChoiceOfRows {
-		d.comment("Also set provision.table.existingRows, which is the Job's --existing-rows. " +
-			"Publish sends the rows that sentAt does not mark as published, and Skip marks them without sending them.")
+		d.comment("Also set provision.table.existingRows. With the suggested fields, " +
+			"Publish sends the rows that sentAt does not mark as published. Skip marks them without sending them, even waiting events.")
 	}
 	d.comment("Stop the table's old publisher before you apply this. If the topic has records, " +
 		"first find its kafka.partitioner as in docs/guides/existing-tables.md, or keys may move to other partitions.")

@@ -2,9 +2,12 @@ package suggest
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Suggestion holds the proposed settings for one table.
@@ -47,6 +50,27 @@ const (
 // Open returns the entries that need the user.
 func (s Suggestion) Open() []Entry {
 	return where(s.Entries, func(e Entry) bool { return e.Kind != Guessed })
+}
+
+// KeepingAtLeast returns the suggestion with a retention that deletes no row earlier than the
+// user's present one does.
+func (s Suggestion) KeepingAtLeast(present settings.Retention) Suggestion {
+	keep := Entry{Key: "retention.policy", Value: string(settings.RetentionKeep), Why: "Published rows stay."}
+	replace := func(prefix string, with Entry) {
+		s.Entries = append(where(s.Entries, func(e Entry) bool { return !strings.HasPrefix(e.Key, prefix) }), with)
+	}
+	switch {
+	case slices.ContainsFunc(s.Entries, func(e Entry) bool { return e.Key == keep.Key && e.Value == keep.Value }):
+	case present.Policy == settings.RetentionKeep:
+		replace("retention.", keep)
+	case len(present.Statuses) > 0:
+		keep.Why = "Published rows stay, because your retention.statuses may not fit this mapping."
+		replace("retention.", keep)
+	case present.SentSeconds > 0: // A guess never has more than the shortest valid time.
+		const key = "retention.sentSeconds"
+		replace(key, Entry{Key: key, Value: strconv.Itoa(present.SentSeconds), Why: "Published rows stay as long as they do at present."})
+	}
+	return s
 }
 
 // Comment returns the entry's YAML comment: Why, prefixed with ANSWER or RUN FIRST if the user must
