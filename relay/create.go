@@ -161,7 +161,11 @@ func blockingFindings(found schema.Report) error {
 // refuseExistingRows fails for a table whose rows another program may have published already.
 // Adding the relay's columns would make all those rows look unpublished.
 func (r *Relay) refuseExistingRows(ctx context.Context, db *postgres.DB, checker *schema.Checker) error {
-	if found, err := mayHavePublishedRows(ctx, db, checker, outbox.Table(r.settings.Table)); err != nil || !found {
+	checked, err := checker.CheckAll(ctx)
+	if err != nil {
+		return err
+	}
+	if found, err := mayHavePublishedRows(ctx, db, checked, outbox.Table(r.settings.Table)); err != nil || !found {
 		return err
 	}
 	return permanentError{fmt.Errorf("%s.%s holds rows and lacks the relay's columns, so they may have been published already. "+
@@ -172,10 +176,9 @@ func (r *Relay) refuseExistingRows(ctx context.Context, db *postgres.DB, checker
 
 // mayHavePublishedRows reports whether the table is new to relays, and has rows but lacks their
 // columns.
-func mayHavePublishedRows(ctx context.Context, db *postgres.DB, checker *schema.Checker, table outbox.Table) (bool, error) {
-	found, err := checker.CheckAll(ctx)
-	if err != nil || !found.NeedsChoiceOfRows() {
-		return false, err
+func mayHavePublishedRows(ctx context.Context, db *postgres.DB, checked schema.Report, table outbox.Table) (bool, error) {
+	if !checked.NeedsChoiceOfRows() {
+		return false, nil
 	}
 	return outbox.HasRows(ctx, db, table)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
@@ -147,18 +148,32 @@ func applyAndRecordCreated(
 func applyAsOwner(ctx context.Context, s settings.Settings, db *postgres.DB, changes schema.Changes) error {
 	checker := newChecker(s, db, s.TableMapping())
 	if s.Mapping.ByShard() && changes.ExistingRows == "" {
-		if found, err := mayHavePublishedRows(ctx, db, checker, outbox.Table(s.Table)); err != nil {
+		if err := requireChoiceOfRows(ctx, db, checker, outbox.Table(s.Table)); err != nil {
 			return err
-		} else if found {
-			return &problem.Problem{
-				Code: problem.StatusUnmapped,
-				Err:  errors.New("the table holds rows and lacks the relays' columns, so they may have been published already"),
-			}
 		}
 	}
 	left, err := checker.Apply(ctx, changes)
 	left.NoteUnpublishedColumns(changes.Note)
 	return cmp.Or(err, left.Refusal(), schema.Blocks(left.Findings))
+}
+
+// requireChoiceOfRows fails if the table's rows may have been published already. The error names
+// any column that seems to mark them.
+func requireChoiceOfRows(ctx context.Context, db *postgres.DB, checker *schema.Checker, table outbox.Table) error {
+	checked, err := checker.CheckAll(ctx)
+	if err != nil {
+		return err
+	}
+	if found, err := mayHavePublishedRows(ctx, db, checked, table); err != nil || !found {
+		return err
+	}
+	if i := slices.IndexFunc(checked.Findings, func(f schema.Finding) bool { return f.Code == problem.StatusUnmapped }); i >= 0 {
+		return schema.Blocks(checked.Findings[i:])
+	}
+	return &problem.Problem{
+		Code: problem.StatusUnmapped,
+		Err:  errors.New("the table holds rows and lacks the relays' columns, so they may have been published already"),
+	}
 }
 
 // ProvisionTopic creates the fleet's topic with the relays' login, unless it exists. It adds what

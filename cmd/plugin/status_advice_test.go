@@ -14,7 +14,9 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
+	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
@@ -106,6 +108,18 @@ func TestNextStepNamesTheContainerEvenIfTheOperatorDoesNot(t *testing.T) {
 
 	relay = fleetWith("Ready", "False", "ProvisionFailed", "Provisioned", "False", "ProvisionFailed")
 	assert.Contains(t, fleet.Summarize(relay, time.Now()).Next, "`kubectl logs -n shop job/orders-provision -c provision`")
+}
+
+func TestNextStepNamesTheColumnThatMarksRows(t *testing.T) {
+	for condition, reason := range map[string]string{"Provisioned": "ExistingRows", "SchemaValid": "StatusUnmapped"} {
+		relay := fleetWith()
+		message := remedies.Message(problem.Schema.Row(problem.StatusUnmapped), &relay.Spec, []string{"candidate_done", "candidate_processed_at"})
+		plugintest.SetCondition(relay, condition, metav1.ConditionFalse, reason, message)
+		plugintest.SetCondition(relay, "Ready", metav1.ConditionFalse, reason, message)
+		next := fleet.Summarize(relay, time.Now()).Next
+		assert.Contains(t, next, `"done" or "processed_at" may mark published rows. Copy the suggested fields`)
+		assert.NotContains(t, next, "Publish")
+	}
 }
 
 func TestStatusSaysWhenTheOperatorIsGone(t *testing.T) {

@@ -180,7 +180,8 @@ var Catalog = []Condition{
 			{
 				ReasonExistingRows, "False",
 				"The table contains rows that may already have been published.",
-				"Set `provision.table.existingRows` to say what should happen to the [existing rows](../guides/tables.md#existing-rows).",
+				"Copy the suggested fields first, and check that they map any column that marks published rows. " +
+					"Only then set `provision.table.existingRows` for the [unmarked rows](../guides/tables.md#existing-rows).",
 			},
 			{
 				string(problem.DestinationProtected), "False",

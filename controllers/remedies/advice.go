@@ -22,7 +22,7 @@ var adviceBySpec = map[problem.Dependency]map[problem.Code]func(spec *v1alpha1.O
 		problem.PoolingMismatch:      shardsNeedSession,
 	},
 	problem.Schema: {
-		problem.ColumnsMissing:   unmappedRecord,
+		problem.ColumnsMissing:   missingColumns,
 		problem.ColumnsMistyped:  mistypedSequenceOrFilter,
 		problem.PermissionDenied: unreadableSequence,
 	},
@@ -127,11 +127,20 @@ func shardsNeedSession(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 	return uriSource(spec) + " points to a pooler in transaction mode, but " + sessionRemedy + "; " + problem.PoolingStays
 }
 
+// missingColumns has the advice for a fleet whose table a provisioning Job prepares.
+func missingColumns(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	switch {
+	case slices.Contains(details, problem.DetailRecordUnmapped):
+		return unmappedRecord(spec, details)
+	case spec.Provision.Table != nil:
+		return fill("table {table} lacks columns{columns}: "+
+			"correct spec.mapping for any that your application must fill, because the Job adds only the others", spec, details)
+	}
+	return ""
+}
+
 // unmappedRecord explains why a provisioning Job has not added a column for a part of the record.
 func unmappedRecord(spec *v1alpha1.OutboxRelaySpec, details []string) string {
-	if !slices.Contains(details, problem.DetailRecordUnmapped) {
-		return ""
-	}
 	var fields, candidates []string
 	for _, detail := range details {
 		if name, isCandidate := strings.CutPrefix(detail, problem.DetailCandidatePrefix); isCandidate {

@@ -46,6 +46,10 @@ func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) stri
 			return fmt.Sprintf("%q", spec.EffectiveTable().Schema)
 		case "{columns}":
 			return columnList(columnNames(spec, details))
+		case "{markers}":
+			return markerNames(details)
+		case "{afterPublishing}":
+			return afterPublishing(spec)
 		case "{preset}":
 			return presetName(details)
 		case "{uri}":

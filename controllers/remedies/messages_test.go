@@ -111,3 +111,24 @@ func TestMissingColumnsHaveTheirMappedNames(t *testing.T) {
 	spec.Mapping.Preset = v1alpha1.PresetLab
 	require.Contains(t, Message(problem.Schema.Row(problem.ColumnsMissing), spec, []string{"key"}), "lacks columns aggregate_key:")
 }
+
+func TestPublishIsNamedOnlyWithItsEffect(t *testing.T) {
+	t.Parallel()
+	for effect, retention := range map[string]v1alpha1.Retention{
+		"deletes them at once": {}, "keeps them": {Policy: "Keep"}, "deletes them .* 600 seconds": {SentSeconds: 600},
+	} {
+		spec := &v1alpha1.OutboxRelaySpec{Retention: retention}
+		failure := report.ProvisionFailure{Step: report.StepTable, Code: problem.StatusUnmapped}
+		require.Regexp(t, "suggested fields first.*Publish sends.*"+effect, Provision(spec, failure).Message)
+		failure.Details = []string{"candidate_processed_at", "status"}
+		require.Regexp(t, `"processed_at".*suggested fields first.*Publish sends.*`+effect, Provision(spec, failure).Message)
+	}
+}
+
+func TestProvisionIsNotAdvisedIfItIsSet(t *testing.T) {
+	t.Parallel()
+	spec := &v1alpha1.OutboxRelaySpec{Provision: v1alpha1.Provision{Table: &v1alpha1.ProvisionTable{}}}
+	message := Message(problem.Schema.Row(problem.ColumnsMissing), spec, []string{"event_id"})
+	require.Contains(t, message, "lacks columns event_id:")
+	require.NotContains(t, message, "set spec.provision.table")
+}

@@ -50,7 +50,7 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 	case f.Step == report.StepBroker && problem.Broker.Has(f.Code):
 		return asForRelays(problem.Broker)
 	case f.Step == report.StepTable && f.Code == problem.StatusUnmapped:
-		return Remedy{conditions.ReasonExistingRows, problem.NeedsUser, existingRows(spec)}
+		return Remedy{conditions.ReasonExistingRows, problem.NeedsUser, existingRows(spec, f.Details)}
 	case f.Step == report.StepTable && isOutboxMissing:
 		return failed(problem.NeedsUser, "table "+TableName(spec)+" cannot be created: "+whyNotCreated(f.Details)+seeJobLog)
 	case f.Step != report.StepDatabase && f.Code == problem.PermissionDenied:
@@ -87,16 +87,6 @@ func unconfirmedReplacement(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFa
 	return fmt.Sprintf("%[1]s does not exist, and the Job will not create it, because the fleet has already published with %[2]s %[3]q: "+
 		"correct spec.%[2]s, or if you mean to replace that %[2]s, set spec.destination.replaces: {%[2]s: %[3]q}",
 		missing, field, f.Previous)
-}
-
-func existingRows(spec *v1alpha1.OutboxRelaySpec) string {
-	choice := "map any column that marks them, check that spec.retention keeps what you need, " +
-		"and set spec.provision.table.existingRows to Publish or Skip"
-	if table := spec.Provision.Table; table != nil && table.ExistingRows == "Skip" {
-		choice = "Skip is not applied a second time, so set spec.provision.table.existingRows to Publish, " +
-			"or run relayfleet schema apply --existing-rows skip"
-	}
-	return "table " + TableName(spec) + " holds rows that may already have been published, so the Job has not changed it: " + choice
 }
 
 // ownerLoginRemedy returns the remedy for a database problem of the Job. If the Job logs in with

@@ -290,11 +290,13 @@ var (
 	})
 	StatusUnmapped = define("StatusUnmapped", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "table {table} has an unmapped column that seems to mark rows as published, and relays would publish those rows again: " +
-			"map that column, or if it means something else, set spec.provision.table.existingRows",
+		Message: "in table {table}, {markers} may mark published rows: copy the suggested fields first, and check that they map it; " +
+			"if it means something else, set spec.provision.table.existingRows, " +
+			"where Publish sends the rows that it marks too, {afterPublishing}",
 		Meaning: "An unmapped column [seems to mark](findings.md#columns-that-may-mark-rows) some rows as published. " +
 			"Relays ignore that column, so they would publish those rows again.",
-		Action: "Map the column, or [decide what to do with the existing rows](../guides/tables.md#existing-rows).",
+		Action: "Copy the suggested fields, and check that they map the column. " +
+			"If it means something else, [decide what to do with the existing rows](../guides/tables.md#existing-rows).",
 	})
 	ReplicaIdentityMissing = define("ReplicaIdentityMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,

@@ -35,7 +35,8 @@ const (
 	// DetailMarkLost marks a ColumnsMissing of a served table that has lost its column sentAt.
 	DetailMarkLost = "markLost"
 	// DetailRecordUnmapped marks a ColumnsMissing whose columns are not added, because existing ones
-	// may hold their part of the record. DetailCandidatePrefix precedes the name of each of those.
+	// may hold their part of the record. DetailCandidatePrefix precedes the name of each of those,
+	// and with StatusUnmapped, of each column that may mark published rows.
 	DetailRecordUnmapped  = "recordUnmapped"
 	DetailCandidatePrefix = "candidate_"
 	// DetailDelete: the missing grant is DELETE.

@@ -35,7 +35,7 @@ var shardFindingCases = []findingCase{
 		setup: `CREATE DOMAIN reason AS text DEFAULT ''; ALTER TABLE outbox ALTER last_error TYPE reason, ALTER attempts SET NOT NULL,
 			ALTER next_attempt_at SET NOT NULL, ALTER next_attempt_at SET DEFAULT now(), ALTER sent_at SET DEFAULT now()`,
 	}, {
-		name: "the flag of a poller", code: problem.StatusUnmapped, details: []string{"status"}, message: `"processed"`,
+		name: "the flag of a poller", code: problem.StatusUnmapped, details: []string{"status", "candidate_processed"}, message: `"processed"`,
 		setup: threeEvents + "ALTER TABLE outbox ADD processed boolean; UPDATE outbox SET processed = id = 3",
 	}, {
 		name: "a CHECK refuses infinity", code: problem.StatusNotAllowed, details: []string{"constraint"}, message: "waits for an earlier event",

@@ -35,7 +35,7 @@ func TestMarkersAreFoundByTypeAndData(t *testing.T) {
 		require.Equal(t, isMarker, found != nil, column)
 		if isMarker {
 			require.Contains(t, found.Message, name)
-			requireProblem(t, checker.Check(t.Context()), problem.StatusUnmapped, "status")
+			requireProblem(t, checker.Check(t.Context()), problem.StatusUnmapped, "status", "candidate_"+strings.Trim(name, `"`))
 		}
 		database.Exec(t, d.Owner, "ALTER TABLE outbox DROP "+name)
 	}
@@ -132,7 +132,7 @@ func TestHistoryThatGrowsAfterApplyIsNotPublished(t *testing.T) {
 	database.Exec(t, d.Owner, "UPDATE outbox SET lane = 'fast'")
 	require.Empty(t, checkAll(t, relay).Findings, "a backlog with ordinary values")
 	database.Exec(t, d.Owner, thirdEvent)
-	requireProblem(t, relay.Check(t.Context()), problem.StatusUnmapped, "status")
+	requireProblem(t, relay.Check(t.Context()), problem.StatusUnmapped, "status", "candidate_doneAt")
 }
 
 // publishAfterIdleStart publishes three events and leaves no record of a batch, as a relay does

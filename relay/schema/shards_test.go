@@ -99,7 +99,7 @@ func TestPublishedRowsOfStatusTableAreNotPublishedAgain(t *testing.T) {
 			}
 			shown, checked := apply(t, ownerChecker(t, d, byShard), false, d.Role)
 			require.Empty(t, shown)
-			requireProblem(t, schema.Blocks(checked.Findings), problem.StatusUnmapped, "status")
+			requireProblem(t, schema.Blocks(checked.Findings), problem.StatusUnmapped, "status", "candidate_"+preset.Mapping().Status)
 
 			require.Empty(t, runPrintedFixes(t, d, byShard))
 			database.Exec(t, d.Owner, insert, 3)

@@ -33,3 +33,17 @@ func testGuide(u *user) {
 	u.run("exec " + strings.TrimSpace(code("existing-tables/relay")) + " --drain --listen 127.0.0.1:0 --metrics-listen ''")
 	assert.Equal(t, []string{`{"n":1} a=b type=Placed source=shop`}, u.records())
 }
+
+func testMarkingUpToAPoint(u *user) {
+	blocks, err := docs.NamedBlocks("../..")
+	require.NoError(u.t, err)
+	u.sql(`CREATE TABLE "OutboxEvent" (id serial PRIMARY KEY, payload text NOT NULL);
+		INSERT INTO "OutboxEvent" (payload) SELECT generate_series(1, 1002)`)
+	fields, _ := u.run(`relayfleet schema suggest --spec --database-url "$DATABASE_URL" --table OutboxEvent --topic orders`)
+	assert.Contains(u.t, asOneLine(fields), "write relay_sent_at, and set provision.table.existingRows to Publish or Skip")
+	assert.NotContains(u.t, fields, "--existing-rows")
+
+	u.sql(blocks["existing-tables/mark"].Code)
+	u.run(blocks["existing-tables/suggest"].Code)
+	u.requirePublished(publishRows, "1001", "1002")
+}

@@ -46,3 +46,39 @@ func testStateWithDataIsNotPrinted(u *user) {
 	fields, _ := u.run(suggestSpec)
 	assert.NotContains(u.t, fields, "private")
 }
+
+func testJobResultNamesTheObstacle(u *user) {
+	result := func(flags string) string {
+		assert.Contains(u.t, u.refused(provision+" --result result"+flags), "With the suggested fields: Relays will publish 1 existing row")
+		text, _ := u.run("cat result")
+		return text
+	}
+	u.sql(`CREATE TABLE outbox (id bigserial PRIMARY KEY, aggregate_id text, payload text NOT NULL, processed_at timestamptz);
+		INSERT INTO outbox (aggregate_id, payload, processed_at) VALUES ('a', 'old', now()), ('a', 'waiting', NULL)`)
+	// The Job could add everything that the second mapping lacks.
+	for _, mapping := range []string{"", "mapping: {columns: {key: aggregate_id, eventID: id}}"} {
+		u.configure(mapping)
+		assert.Contains(u.t, result(""), `"code":"StatusUnmapped","details":["status","candidate_processed_at"]`)
+	}
+	u.configure("mapping: {columns: {key: aggregate_id}}")
+	assert.Contains(u.t, result(publishRows), `"code":"ColumnsMissing","details":["event_id"]`)
+}
+
+func testRetentionIsNotShortened(u *user) {
+	u.sql("CREATE TABLE outbox (" + eventColumns + ", retries int); INSERT INTO outbox (payload) VALUES ('waiting')")
+	for retention, want := range map[string]string{
+		"{policy: Delete, sentSeconds: 604800}": `policy: Delete sentSeconds: 604800 .* then delete them 168h`,
+		"{policy: Keep}":                        `policy: Keep .* then keep them`,
+	} {
+		u.configure("retention: " + retention)
+		for _, command := range []string{suggestSpec, "relayfleet schema suggest --config relay.yaml"} {
+			fields, _ := u.run(command)
+			assert.Regexp(u.t, want, asOneLine(fields))
+		}
+	}
+}
+
+// asOneLine undoes the wrapping of a suggestion's comments.
+func asOneLine(yaml string) string {
+	return strings.Join(strings.Fields(strings.ReplaceAll(yaml, "#", "")), " ")
+}

@@ -88,6 +88,8 @@ func TestExistingTables(t *testing.T) {
 		"key is not invented": testKeyIsNotInvented, "other parts are not invented": testOtherPartsAreNotInvented,
 		"lost mark": testLostMarkIsRestoredByTheUser, "other repairs": testOtherRepairsStayAutomatic,
 		"fields for the spec": testFieldsForTheSpec, "state with data": testStateWithDataIsNotPrinted,
+		"result names the obstacle": testJobResultNamesTheObstacle, "retention is not shortened": testRetentionIsNotShortened,
+		"marking up to a point": testMarkingUpToAPoint,
 	}
 	for _, s := range effort.EveryNth(8, shapes) {
 		tests[s.file] = s.test

@@ -42,6 +42,9 @@ func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 		return "Read the relays' errors with " + command("logs", relay, "") + "."
 	}
 	action := plainText(conditions.Action(c.Type, c.Reason))
+	if sentence := remedies.MarkerSentence(c.Message); sentence != "" {
+		action = sentence + " " + action
+	}
 	if sentence := commandFor(relay, c.Reason); sentence != "" {
 		return action + " " + sentence
 	}

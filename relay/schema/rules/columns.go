@@ -46,7 +46,7 @@ func judgeMissing(ctx context.Context, db *facts.Session, f facts.Facts, found F
 }
 
 func adviseMissing(f facts.Facts, found Finding, candidates map[string][]string) Finding {
-	var added, required, optional, advice []string
+	var added, required, requiredRoles, optional, advice []string
 	for _, mapped := range f.Mapping.MappedColumns() {
 		if f.HasColumn(mapped.Column) {
 			continue
@@ -56,6 +56,7 @@ func adviseMissing(f facts.Facts, found Finding, candidates map[string][]string)
 			continue
 		}
 		if !f.IsPlanned(mapped.Column) {
+			requiredRoles = append(requiredRoles, mapped.Role)
 			required = append(required, fmt.Sprintf("%s (%s: %s)",
 				quoted(mapped.Column), outbox.SettingOf(mapped.Role), list(outbox.SupportedTypes(mapped.Role))))
 		} else if !slices.Contains(added, mapped.Column) {
@@ -80,6 +81,9 @@ func adviseMissing(f facts.Facts, found Finding, candidates map[string][]string)
 		advice = append(advice, "to do without a column, set "+list(optional))
 	}
 	found.Advice, found.Statements = strings.Join(advice, "; "), ddl.AddColumns(f, added...)
+	if f.Caller.IsOwner && len(required) > 0 && len(candidates) == 0 { // Name only the columns that stop Apply.
+		found.Details = ddl.Distinct(requiredRoles)
+	}
 	found.additive = len(required) == 0 && len(candidates) == 0
 	return found
 }

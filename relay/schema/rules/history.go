@@ -59,10 +59,22 @@ func historyFinding(f facts.Facts, markers []marker) Finding {
 		advice += ". If relays have served the table until " + f.Crashes().Name + " was dropped, choose publish"
 	}
 	return Finding{
-		Code: problem.StatusUnmapped, Severity: Blocking, Details: []string{"status"}, Statements: statements, Advice: advice,
+		Code: problem.StatusUnmapped, Severity: Blocking, Details: markerDetails(markers), Statements: statements, Advice: advice,
 		Message: "unmapped columns may mark rows as published: " + list(columns) +
 			". Claims by shard ignore them, so relays would publish those rows again",
 	}
+}
+
+// markerDetails names the likeliest markers for the status. It names only a few, because a Job's
+// result is limited to 4 KB.
+func markerDetails(markers []marker) []string {
+	const maxNamed = 5
+	markers = slices.SortedStableFunc(slices.Values(markers), func(a, b marker) int { return int(b.evidence - a.evidence) })
+	details := []string{"status"}
+	for _, m := range markers[:min(len(markers), maxNamed)] {
+		details = append(details, problem.DetailCandidatePrefix+m.column.Name)
+	}
+	return details
 }
 
 // HasHistory says whether an unmapped column seems to mark rows as already published.
@@ -90,6 +102,7 @@ type marker struct {
 	column facts.Column
 	// isPublished is the SQL condition for rows that the column marks. Only knownMarkers have one.
 	isPublished string
+	evidence    evidence
 	timedOut    bool
 }
 
@@ -147,14 +160,14 @@ func findMarkers(ctx context.Context, db *facts.Session, f facts.Facts) (found [
 		return nil, err
 	}
 	for _, c := range f.UnmappedColumns() {
-		m, level, err := judgeColumn(ctx, db, f, c, required)
+		m, err := judgeColumn(ctx, db, f, c, required)
 		if isTimeout(err) {
 			return append(found, marker{column: c, timedOut: true}), nil
 		}
 		if err != nil {
 			return nil, err
 		}
-		if level >= required {
+		if m.evidence >= required {
 			found = append(found, m)
 		}
 	}
@@ -203,21 +216,21 @@ func requiredEvidence(ctx context.Context, db *facts.Session, f facts.Facts) (ev
 	return likelyMarker, err
 }
 
-func judgeColumn(ctx context.Context, db *facts.Session, f facts.Facts, c facts.Column, required evidence) (marker, evidence, error) {
+func judgeColumn(ctx context.Context, db *facts.Session, f facts.Facts, c facts.Column, required evidence) (marker, error) {
 	for _, known := range knownMarkers {
 		if !slices.Contains(known.names, c.Name) {
 			continue
 		}
 		isPublished := fmt.Sprintf(known.isPublished, quoted(c.Name))
 		if found, err := hasUnmarkedRow(ctx, db, f, isPublished); found || err != nil {
-			return marker{column: c, isPublished: isPublished}, knownMarker, err
+			return marker{column: c, isPublished: isPublished, evidence: knownMarker}, err
 		}
 	}
 	shape := f.Layout.Columns[c.Name]
 	// The rest guesses from the column's values. That is pointless if only well-known markers
 	// count, if the type cannot hold a mark, or if the payload is generated from the column.
 	if required == knownMarker || kindOf(shape.Type) == otherKind || isEnvelope(f, c.Name) {
-		return marker{}, noMarker, nil
+		return marker{}, nil
 	}
 	condition := quoted(c.Name) + " IS NOT NULL"
 	if c.Default != "true" { // If new rows are true, false may be the mark.
@@ -225,7 +238,7 @@ func judgeColumn(ctx context.Context, db *facts.Session, f facts.Facts, c facts.
 	}
 	values, err := db.QueryNames(ctx, f.Render("check_column_values",
 		facts.Fragments{"Column": quoted(c.Name), "Condition": facts.And(f.Unmarked(), condition), "Limit": fewValues + 1}))
-	return marker{column: c}, evidenceOf(c.Name, shape, values), err
+	return marker{column: c, evidence: evidenceOf(c.Name, shape, values)}, err
 }
 
 // hasUnmarkedRow says whether a row that relays would publish meets the condition. It searches the
