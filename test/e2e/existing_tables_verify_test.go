@@ -21,6 +21,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
+	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/test/kit/load"
 	"github.com/relayfleet/relayfleet/test/kit/secrecy"
@@ -97,15 +98,7 @@ func (p pollersTable) takeOver(t *testing.T, app *shop) {
 	if !p.lacksSelect {
 		app.exec(t, "GRANT SELECT ON outbox TO "+app.relayRole())
 	}
-	relayURL := testStack.Database().PodURL(app.name, app.relayRole())
-	kubectlOutput(t, "create", "namespace", p.name)
-	kubectlOutput(t, "create", "secret", "generic", "owner", "-n", p.name, "--from-literal=uri="+app.database.PodURL)
-	kubectlOutput(t, "create", "secret", "generic", "relay", "-n", p.name, "--from-literal=uri="+relayURL, "--from-literal=ca="+app.database.CA)
-	spec := parseFields(t, fmt.Sprintf(`{table: outbox, topic: %s, leaseDurationSeconds: 30, batchSize: 100, kafka: {bootstrapServers: [%q]},
-  database: {uriFrom: {secretKeyRef: {name: relay, key: uri}}, tls: {caFrom: {secretKeyRef: {name: relay, key: ca}}}}}`, p.name, testStack.PodBrokers[0]))
-	if p.startsWithProvision {
-		spec["provision"] = parseFields(t, "table: {ownerURIFrom: {secretKeyRef: {name: owner, key: uri}}}")
-	}
+	spec, relayURL := p.prepareNamespace(t, app)
 	require.NoError(t, p.apply(t, spec))
 	defer deleteFleet(t, p.name)
 
@@ -129,6 +122,98 @@ func (p pollersTable) takeOver(t *testing.T, app *shop) {
 	}))
 	require.ElementsMatch(t, []string{`waiting {"card": "confidential"}`, `new {"card": "confidential"}`}, keysAndValues(t, p.name))
 	require.Equal(t, "Keep", kubectlOutput(t, "get", "outboxrelay/orders", "-n", p.name, "-o", "jsonpath={.spec.retention.policy}"))
+}
+
+// prepareNamespace creates the namespace and its Secrets, and returns a spec without a mapping.
+func (p pollersTable) prepareNamespace(t *testing.T, app *shop) (spec map[string]any, relayURL string) {
+	t.Helper()
+	relayURL = testStack.Database().PodURL(app.name, app.relayRole())
+	kubectlOutput(t, "create", "namespace", p.name)
+	kubectlOutput(t, "create", "secret", "generic", "owner", "-n", p.name, "--from-literal=uri="+app.database.PodURL)
+	kubectlOutput(t, "create", "secret", "generic", "relay", "-n", p.name, "--from-literal=uri="+relayURL, "--from-literal=ca="+app.database.CA)
+	spec = parseFields(t, fmt.Sprintf(`{table: outbox, topic: %s, leaseDurationSeconds: 30, batchSize: 100, kafka: {bootstrapServers: [%q]},
+  database: {uriFrom: {secretKeyRef: {name: relay, key: uri}}, tls: {caFrom: {secretKeyRef: {name: relay, key: ca}}}}}`, p.name, testStack.PodBrokers[0]))
+	if p.startsWithProvision {
+		spec["provision"] = parseFields(t, "table: {ownerURIFrom: {secretKeyRef: {name: owner, key: uri}}}")
+	}
+	return spec, relayURL
+}
+
+// TestHistoryStaysAndTheKeyCanChange takes over a table with processed_at by following the status,
+// and then maps another column as the key.
+func TestHistoryStaysAndTheKeyCanChange(t *testing.T) {
+	needCluster(t)
+	p := pollersTable{name: "processed", diagnosis: `"processed_at"`, startsWithProvision: true}
+	kubectlOutput(t, "delete", "namespace", p.name, "--ignore-not-found")
+	app := newShop(t, p.name, load.NewTables)
+	app.exec(t, `CREATE TABLE outbox (id bigserial PRIMARY KEY, aggregate_id text NOT NULL, event_type text NOT NULL DEFAULT 'Placed',
+			payload jsonb NOT NULL DEFAULT '{}', created_at timestamptz NOT NULL DEFAULT now(), processed_at timestamptz);
+		INSERT INTO outbox (aggregate_id, processed_at) SELECT 'order-' || n, now() FROM generate_series(1, 1000) AS n;
+		INSERT INTO outbox (aggregate_id) VALUES ('order-1001')`)
+	count := func(rows string) (n int) {
+		require.NoError(t, app.pool.QueryRow(t.Context(), "SELECT count(*) FROM "+rows).Scan(&n))
+		return n
+	}
+	awaitProcessed := func(want int) {
+		require.NoError(t, stack.Await(t.Context(), 2*time.Minute, "all rows are published and kept", func(context.Context) (bool, string, error) {
+			n := count("outbox WHERE processed_at IS NOT NULL")
+			return n == want, fmt.Sprintf("%d of %d are", n, want), nil
+		}))
+	}
+	spec, _ := p.prepareNamespace(t, app)
+	require.NoError(t, p.apply(t, spec))
+	defer deleteFleet(t, p.name)
+
+	awaitReason(t, p.name, "Ready", "ExistingRows", "copy the suggested fields first", "Publish sends the rows that it marks too, and deletes them at once")
+	var relay v1alpha1.OutboxRelay
+	require.NoError(t, testStack.Kubectl.Get(t.Context(), &relay, "outboxrelay/orders", "-n", p.name))
+	require.Regexp(t, `"processed_at".* Copy the suggested fields first`, fleet.Summarize(&relay, time.Now()).Next)
+	output := p.runAdvisedCommand(t, app)
+	t.Log(output)
+	require.Contains(t, output, "With the suggested fields: Relays will publish 1 existing row")
+	maps.Copy(spec, suggestedFields(t, output))
+	spec["provision"].(map[string]any)["table"].(map[string]any)["existingRows"] = "Publish"
+	require.NoError(t, p.apply(t, spec))
+	p.awaitRollout(t)
+	awaitProcessed(1001)
+	require.Equal(t, []string{"order-1001 {}"}, keysAndValues(t, p.name))
+
+	const indexesOn = "pg_index WHERE indrelid = 'outbox'::regclass AND indisvalid AND pg_get_indexdef(indexrelid) ~ "
+	indexes := count(indexesOn + "'aggregate_id'")
+	require.Positive(t, indexes)
+	app.exec(t, "ALTER TABLE outbox ADD customer text")
+	spec["mapping"].(map[string]any)["columns"].(map[string]any)["key"] = "customer"
+	require.NoError(t, p.apply(t, spec))
+	p.awaitRollout(t)
+	log := kubectlOutput(t, "logs", "-n", p.name, "job/"+resources.ProvisionName(&relay), "-c", resources.ProvisionContainer)
+	t.Log(log)
+	require.Contains(t, log, "DROP INDEX CONCURRENTLY")
+	require.Equal(t, indexes, count(indexesOn+"'customer'"))
+	app.exec(t, "INSERT INTO outbox (aggregate_id, customer) VALUES ('order-1002', 'ada')")
+	awaitProcessed(1002)
+	require.ElementsMatch(t, []string{"order-1001 {}", "ada {}"}, keysAndValues(t, p.name))
+	require.Never(t, func() bool { // A relay reports its warnings some time after it is ready.
+		status, _ := testStack.Kubectl.Run(t.Context(), "get", "outboxrelay/orders", "-n", p.name, "-o", "jsonpath={.status}")
+		return strings.Contains(status, "IndexDifferent")
+	}, 20*time.Second, 2*time.Second)
+	p.awaitRollout(t)
+}
+
+// awaitRollout waits until the fleet is Ready with its latest spec, and no previous relay is left.
+func (p pollersTable) awaitRollout(t *testing.T) {
+	t.Helper()
+	require.NoError(t, stack.Await(t.Context(), 4*time.Minute, "the spec is rolled out", func(ctx context.Context) (bool, string, error) {
+		var relay v1alpha1.OutboxRelay
+		if err := testStack.Kubectl.Get(ctx, &relay, "outboxrelay/orders", "-n", p.name); err != nil {
+			return false, "", err
+		}
+		all := relay.Status.Conditions
+		ready := meta.FindStatusCondition(all, v1alpha1.ConditionReady)
+		isReady := meta.IsStatusConditionTrue(all, v1alpha1.ConditionReady) && ready.ObservedGeneration == relay.Generation
+		isDone := meta.IsStatusConditionTrue(all, v1alpha1.ConditionProvisioned) && !meta.IsStatusConditionTrue(all, v1alpha1.ConditionReconciling)
+		stopping, err := testStack.Kubectl.Run(ctx, "get", "pods", "-n", p.name, "-o", "jsonpath={.items[*].metadata.deletionTimestamp}")
+		return isReady && isDone && strings.TrimSpace(stopping) == "", fmt.Sprint(ready), err
+	}))
 }
 
 func (p pollersTable) apply(t *testing.T, spec map[string]any) error {
