@@ -40,11 +40,17 @@ func adviseLostMark(f facts.Facts, found Finding) Finding {
 			break
 		}
 	}
+	siblings := ""
+	if f.Relation.IsPartition {
+		siblings = "The other partitions of " + f.Relation.Root + " get the column too, and their fleets may be further behind: " +
+			"replace SIBLINGS with a condition that holds only for their published rows. "
+	}
 	found.Details = append([]string{problem.DetailMarkLost}, found.Details...)
 	found.Message += ". Relays have served this table, and without " + quoted(m.SentAt) + " they cannot tell which rows are published"
 	found.Advice = fmt.Sprintf("if the column has another name, correct mapping.columns.sentAt. Otherwise restore it with the SQL below, "+
-		"and then run schema apply for the rest. Replace POINT with %s, whether it was waiting or FAILED. "+
-		"Too early a point only repeats events, but too late a point loses them:\n    %s", point, ddl.RestoreMark(f, isPublished))
+		"and then run schema apply for the rest. Replace POINT with %s, whether it was waiting or FAILED. %s"+
+		"Too early a point only repeats events, but too late a point loses them:\n    %s",
+		point, siblings, ddl.RestoreMark(f, isPublished, "(SIBLINGS)"))
 	return found
 }
 
