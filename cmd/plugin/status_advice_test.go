@@ -63,6 +63,20 @@ func TestOldSampleIsNotShownAsCurrent(t *testing.T) {
 	}
 }
 
+func TestStatusSaysThatReplicasAreIgnored(t *testing.T) {
+	const note = "spec.replicas is ignored in mode Auto"
+	relay := fleetWith()
+	screen := func() string {
+		status := statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0]
+		return strings.Join(fleetScreen(status, time.Now(), maxScreenWidth, false), "\n")
+	}
+	assert.NotContains(t, screen(), note)
+	relay.Spec.Replicas = new(int32(5))
+	assert.Contains(t, screen(), note)
+	relay.Spec.Scaling.Mode = v1alpha1.ScalingManual
+	assert.NotContains(t, screen(), note)
+}
+
 func TestOutageIsNoReasonForMoreRelays(t *testing.T) {
 	relay := fleetWith("BrokerReachable", "False", "BrokerUnreachable", "BacklogWithinTarget", "False", "BacklogOverTarget")
 	relay.Spec.Scaling.Mode = v1alpha1.ScalingManual

@@ -56,6 +56,7 @@ func fleetScreen(f fleetStatus, now time.Time, width int, coloured bool) []strin
 		labelled("Events/s", rateFigure(f.EventsPerSecond)),
 		labelled("Measured", sampled),
 		labelled("Relays", clipText(relaysLine(f), width)),
+		labelled("", ignoredReplicasLines(f, width)...),
 	)
 	advice := slices.Concat(
 		labelled("Also", otherProblemLines(f, width)...),
@@ -121,6 +122,14 @@ func relaysLine(f fleetStatus) string {
 		line += "; limited by " + f.Scaling.LimitedBy
 	}
 	return line
+}
+
+// ignoredReplicasLines explains why kubectl scale, which reports success, has had no effect.
+func ignoredReplicasLines(f fleetStatus, width int) []string {
+	if f.relay.Spec.Replicas == nil || f.relay.Spec.Scaling.Effective().Mode == v1alpha1.ScalingManual {
+		return nil
+	}
+	return wrapText("spec.replicas is ignored in mode Auto: remove it, or set scaling.mode to Manual", width-labelWidth, math.MaxInt)
 }
 
 func scalingLines(scaling *v1alpha1.ScalingStatus, now time.Time, width, height int) (decision, changes []string) {

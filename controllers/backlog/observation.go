@@ -73,14 +73,17 @@ func (o Observation) Newest() (sample Sample, known bool) {
 }
 
 // AwaitsFirstSample reports whether all relays that respond are still connecting to the table, or
-// have only just done so, and have met no problem.
+// have only just done so, and have met no problem. A relay's uptime counts too, because the times
+// in its report start again after each brief failure.
 func (o Observation) AwaitsFirstSample() bool {
 	for _, a := range o.Responses {
 		r := a.Report
 		isFine := func(h report.Health) bool { return h.Code == problem.OK || h.Code == problem.Unchecked }
 		isRecent := time.Duration(min(r.Database.ForSeconds, r.Schema.ForSeconds))*time.Second < startUpTime
 		hasProblem := r.State == report.Refusing || !isFine(r.Database) || !isFine(r.Schema)
-		if hasProblem || !isRecent {
+		started := o.pods[a.Pod].startedAt
+		isPastStartUp := !started.IsZero() && a.At.Sub(started) >= startUpTime
+		if hasProblem || !isRecent || isPastStartUp {
 			return false
 		}
 	}

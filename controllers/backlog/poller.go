@@ -257,6 +257,15 @@ func isStarting(pod *corev1.Pod) bool {
 	return false
 }
 
+func startedAt(pod *corev1.Pod) time.Time {
+	for _, c := range pod.Status.ContainerStatuses {
+		if c.Name == resources.ContainerName && c.State.Running != nil {
+			return c.State.Running.StartedAt.Time
+		}
+	}
+	return time.Time{}
+}
+
 // belongsToDeployment reports whether the Deployment controls the pod. It checks the name of the
 // pod's ReplicaSet, because any pod can carry the labels.
 func belongsToDeployment(pod *corev1.Pod, deployment string) bool {
@@ -330,6 +339,7 @@ func (p *Poller) record(t target, pods []corev1.Pod, results map[types.UID]relay
 			latest.last = previous.last
 		}
 		latest.isStarting, latest.isReady = isStarting(&pods[i]), isReady(&pods[i])
+		latest.startedAt = startedAt(&pods[i])
 		latest.name, latest.createdAt, latest.configuration = pods[i].Name, pods[i].CreationTimestamp.Time, previous.configuration
 		if latest.configuration == "" {
 			latest.configuration = resources.Configuration(pods[i].Labels, &pods[i].Spec)

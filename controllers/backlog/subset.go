@@ -27,6 +27,8 @@ type relay struct {
 	failure error
 	// isStarting and isReady describe the pod at the fleet's last poll.
 	isStarting, isReady bool
+	// startedAt is when the relay's running container started, or zero.
+	startedAt time.Time
 	// These never change. configuration is the pod's resources.Configuration.
 	name, configuration string
 	createdAt           time.Time

@@ -19,13 +19,14 @@ import (
 const repartitionWindow = time.Hour
 
 // setTopic records the topic's last known partition count, and when it grew. It ignores relays with
-// other settings, whose topic may differ.
+// other settings, whose topic may differ. The hash alone does not tell, because it is that of the
+// previous settings while a new spec cannot be rolled out.
 func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 	name := s.relay.Spec.EffectiveTopic()
 	if status.Topic != nil && status.Topic.Name != name {
 		status.Topic = nil
 	}
-	now := int32(s.observation.Partitions(s.settings.Hash)) //nolint:gosec // It is clamped.
+	now := int32(s.observation.Current().Partitions(s.settings.Hash)) //nolint:gosec // It is clamped.
 	// There is nothing to record without a fixed topic, rendered settings and a reported count.
 	if name == "" || s.settings.Hash == "" || now == 0 {
 		return

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
@@ -84,6 +85,24 @@ func TestCorrectionThatWaitsForAJobDropsTheOldProblem(t *testing.T) {
 	})
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, "Provisioning")
 	f.requireNoReason(problem.PresetMismatch)
+}
+
+func TestNewTopicDoesNotGetThePartitionsOfTheOldOne(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	o := f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Mapping.Preset = v1alpha1.PresetQueue })
+	f.create(o)
+	settings, err := resources.RenderSettings(o)
+	require.NoError(t, err)
+	f.startOperator()
+	f.markDeployed(1)
+	f.podFrom(o, f.deployment().Spec.Template, func(r *report.Report) { r.Settings, r.Partitions = settings.Hash, 3 })
+	f.waitForText(v1alpha1.ConditionKeyOrderKept, "PartitionsUnchanged", "has 3 partitions")
+
+	// The previous relay keeps running while the new spec waits for its Job.
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Topic, s.Provision.Table = "user", &v1alpha1.ProvisionTable{} })
+	f.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionUnknown, "NotReported")
+	require.Nil(t, f.get().Status.Topic)
 }
 
 func (f *fixture) requireNoReason(code problem.Code) {

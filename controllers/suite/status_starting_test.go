@@ -35,6 +35,20 @@ func TestNewFleetIsWarnedOnlyIfItCannotSample(t *testing.T) {
 	require.Equal(t, 1, f.countEvents(conditions.ReasonTableNotSampled))
 }
 
+// The relay reports that the database has only just become usable, as it does after a timeout.
+func TestLongRunningRelayWithoutASampleIsNotCalledStarting(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
+	pod := f.pod(o, func(r *report.Report) { r.Backlog = nil })
+	running := &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(time.Now().Add(-time.Hour))}
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resources.ContainerName, State: corev1.ContainerState{Running: running}}}
+	require.NoError(t, admin.Status().Update(t.Context(), pod))
+	f.startOperator()
+	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonTableNotSampled)
+}
+
 func TestKilledRelayIsNotBlamedOnTheNetwork(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
