@@ -3,6 +3,7 @@ package cmd
 import (
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"time"
@@ -10,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/relayfleet/relayfleet/relay"
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/replay"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -35,7 +38,7 @@ FILE is a relay's settings file with the additional key "replay". The command re
 replay is done.`,
 		Example: `  relayfleet replay --config replay.yaml`,
 		Args:    cobra.NoArgs,
-		RunE:    func(c *cobra.Command, _ []string) error { return runReplay(c.Context(), f) },
+		RunE:    func(c *cobra.Command, _ []string) error { return runReplay(c.Context(), c.OutOrStdout(), f) },
 	}
 	c.Flags().StringVar(&f.config, "config", "", "the settings file (required)")
 	c.Flags().StringVar(&f.listen, "listen", ":8080", "the address for the progress report; empty turns it off")
@@ -45,13 +48,18 @@ replay is done.`,
 	return c
 }
 
-func runReplay(ctx context.Context, f replayFlags) error {
+func runReplay(ctx context.Context, out io.Writer, f replayFlags) error {
 	s, r, err := settings.LoadReplay(f.config)
 	if err != nil {
 		return err
 	}
 	log := newLog(f.verbose).With(resourceAttr("replay", s.Fleet.Namespace, r.Name))
-	logRetry := func(err error) { log.Warn("replay failed, will retry", "error", err) }
+	logRetry := func(err error) {
+		log.Warn("replay failed, will retry", "error", err)
+		if postgres.Classify(err).Code == problem.HistoryUnnumbered {
+			fmt.Fprintln(out, err) // The user must copy its SQL, whose quotes the JSON log escapes.
+		}
+	}
 	run, closeAll, err := relay.OpenReplay(s, r, logRetry) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return err
@@ -73,8 +81,8 @@ func runReplay(ctx context.Context, f replayFlags) error {
 		"execute", r.Execute, "discard", r.Discard, "markFailed", r.MarkFailed)
 	err = run.UntilDone(ctx)
 	logResult(log, kind, run.Progress())
-	if problem := writeResult(f.result, run.Progress()); problem != nil {
-		log.Error("writing the result failed", "error", problem)
+	if err := writeResult(f.result, run.Progress()); err != nil {
+		log.Error("writing the result failed", "error", err)
 	}
 	if ctx.Err() != nil && !run.Progress().Done {
 		return errInterrupted

@@ -152,6 +152,9 @@ func (s *replayScope) waitingSummary(health report.Health) summary {
 	if row.Recovery == problem.NeedsUser {
 		v.phase = phaseStalled
 	}
+	if health.Code == problem.HistoryUnnumbered {
+		v.message += "; this prints the log: " + resources.ReplayLogCommand(s.replay.Namespace, resources.ReplayName(s.replay))
+	}
 	return v
 }
 

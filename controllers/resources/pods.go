@@ -48,7 +48,16 @@ func ExecCommand(namespace, pod, arguments string) string {
 
 // ProvisionLogCommand returns a command, in backticks, that prints the log of the provision Job.
 func ProvisionLogCommand(namespace, job string) string {
-	return fmt.Sprintf("`kubectl logs -n %s job/%s -c %s`", namespace, job, ProvisionContainer)
+	return logCommand(namespace, job, ProvisionContainer)
+}
+
+// ReplayLogCommand is like ProvisionLogCommand, for the Job of a replay.
+func ReplayLogCommand(namespace, job string) string {
+	return logCommand(namespace, job, ReplayContainer)
+}
+
+func logCommand(namespace, job, container string) string {
+	return fmt.Sprintf("`kubectl logs -n %s job/%s -c %s`", namespace, job, container)
 }
 
 // execCommand also matches the command of an older operator, which names no container.

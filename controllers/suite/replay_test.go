@@ -128,6 +128,17 @@ func TestRepublishNamesFailuresAndDeletedRows(t *testing.T) {
 	require.Regexp(t, "2 of the replayed rows have failed again; relays delete published rows", meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady).Message)
 }
 
+func TestRepublishOfUnnumberedRowsLeadsToTheLog(t *testing.T) {
+	t.Parallel()
+	f := newReplayFixture(t, executed, func(r *v1alpha1.OutboxReplay) { r.Spec.Republish = true })
+	f.create(f.outbox())
+	f.startOperator()
+	f.startJob(f.job("again-replay", ""), report.Replay{Waiting: &report.Health{Code: "HistoryUnnumbered"}})
+	stalled := meta.FindStatusCondition(f.waitFor("HistoryUnnumbered").Status.Conditions, v1alpha1.ConditionStalled)
+	require.NotNil(t, stalled)
+	require.Contains(t, stalled.Message, "`kubectl logs -n "+f.namespace+" job/again-replay -c replay`")
+}
+
 func TestReplaySuspendsAndResumes(t *testing.T) {
 	t.Parallel()
 	f := newReplayFixture(t, executed)

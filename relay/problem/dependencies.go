@@ -328,6 +328,13 @@ var (
 		Meaning: "Stalled: the role lacks DELETE, or a column of `relayfleet_replay` is missing.",
 		Action:  "Apply the fix in the message, and the discard continues.",
 	})
+	HistoryUnnumbered = define("HistoryUnnumbered", Row{
+		Dependency: Replay, Recovery: NeedsUser,
+		Message: "selected rows of table {table} share one number, so relays cannot republish them in order: " +
+			"number them with the UPDATE in the Job's log, and the replay continues",
+		Meaning: "Stalled: a republish selects rows that were published before the ordering column was added, and share one number.",
+		Action:  "[Number these rows](../operations/failed-events.md#rows-from-before-a-takeover) with the UPDATE in the Job's log.",
+	})
 )
 
 // The problems of the table's ownership.

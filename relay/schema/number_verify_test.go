@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema"
-	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -28,7 +28,7 @@ func TestInterruptedBackfillResumes(t *testing.T) {
 	database.Exec(t, d.Owner, alter+" ADD CONSTRAINT obstacle CHECK (payload::int <> 100) NOT VALID")
 	_, err := checker.Apply(t.Context(), schema.Changes{Show: func(string) {}})
 	require.ErrorContains(t, err, "obstacle")
-	require.Equal(t, 1000, database.Query[int](t, d.Owner, "SELECT count(*) FROM "+d.Table.SQL()+" WHERE seq <> $1", ddl.HistoryNumber), "the first batch is committed")
+	require.Equal(t, 1000, database.Query[int](t, d.Owner, "SELECT count(*) FROM "+d.Table.SQL()+" WHERE seq <> $1", sqlstore.HistoryNumber), "the first batch is committed")
 	database.Exec(t, d.Owner, alter+" DROP CONSTRAINT obstacle")
 
 	for i, step := range []string{"NOT VALID", "VALIDATE", "SET NOT NULL"} {
@@ -67,7 +67,7 @@ func TestApplyNumbersRowsThatRelaysMayGetLater(t *testing.T) {
 	database.Exec(t, d.Owner, insertRange(d), 1, 4)
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = (ARRAY['SENT', 'FAILED', 'unmapped', 'READY'])[payload::int]")
 	apply(t, ownerChecker(t, d, byKey), false, d.Role)
-	require.Equal(t, "SENT", database.Query[string](t, d.Owner, "SELECT string_agg(status, ' ') FROM outbox WHERE seq = $1", ddl.HistoryNumber))
+	require.Equal(t, "SENT", database.Query[string](t, d.Owner, "SELECT string_agg(status, ' ') FROM outbox WHERE seq = $1", sqlstore.HistoryNumber))
 }
 
 func TestApplyAdoptsPartitionedDebeziumTable(t *testing.T) {

@@ -103,23 +103,10 @@ func sorted(values []string) []string {
 // to replay.
 func (s Settings) RecordsFailed() bool { return s.withDefaults().TableMapping().RecordsFailed() }
 
-// RepublishLimit returns a note for the user that says which events cannot be published again,
-// or not in order. It is empty if there is no such limit.
+// RepublishLimit returns a note for the user that says which events cannot be published again. It
+// is empty if there is no such limit.
 func (s Settings) RepublishLimit() string {
-	s = s.withDefaults()
-	limit, m := s.retentionLimit(), s.TableMapping()
-	if s.Ordering.Mode != OrderKey || m.Order() == m.ID {
-		return limit
-	}
-	if limit != "" {
-		limit += "; "
-	}
-	return limit + fmt.Sprintf("if schema apply has added column %q, the events that were published before then share one number, "+
-		"so a republish cannot keep their order", m.Order())
-}
-
-func (s Settings) retentionLimit() string {
-	switch retention := s.Retention; {
+	switch retention := s.withDefaults().Retention; {
 	case retention.Policy != RetentionDelete:
 		return ""
 	case retention.SentSeconds == 0:

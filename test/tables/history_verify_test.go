@@ -109,11 +109,17 @@ func (h history) test(u *user) {
 	require.Contains(t, said, "may be out of order")
 	require.ElementsMatch(t, events[:published], drain())
 
-	_, said = u.run(replayAll + " --republish")
+	said = u.refused(replayAll + " --republish")
 	require.Contains(t, said, "cannot keep their order")
-	require.ElementsMatch(t, events, drain())
+	require.Contains(t, said, `with the same "created_at" is unknown`)
+	require.Empty(t, drain())
 
-	u.sql(guideBlocks(t)("failed/number-history"))
+	const numbers = "SELECT array_agg(relay_seq ORDER BY id) FROM outbox"
+	u.sql("BEGIN; " + guideBlocks(t)("failed/number-history"))
+	byTheManual := database.Query[[]int64](t, u.db, numbers)
+	u.sql("ROLLBACK")
+	u.sql(printedUpdate.FindString(said))
+	require.Equal(t, byTheManual, database.Query[[]int64](t, u.db, numbers))
 	u.run(replayAll + " --republish")
 	require.Equal(t, events, drain())
 }

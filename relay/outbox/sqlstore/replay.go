@@ -60,7 +60,7 @@ var ErrNoFailed = errors.New("the table has no FAILED status, which a replay, re
 
 // Begin checks that the replay can run, and returns how many rows it has done already. If a
 // precondition is not met, the error is ErrNoFailed, or a *problem.Problem with AuditTableMissing,
-// DiscardRefused or TooEarly.
+// DiscardRefused, TooEarly or HistoryUnnumbered.
 func (s *Table) Begin(ctx context.Context, r Replay) (done int64, err error) {
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
 		if err := s.mayBegin(ctx, conn, stmts, r); err != nil {
@@ -103,7 +103,7 @@ func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replaySt
 			Err:  errors.New("the end of the selection is in the future by the database's clock"),
 		}
 	}
-	return nil
+	return s.refuseSharedNumber(ctx, conn, stmts, r)
 }
 
 // Replay processes one batch of rows, whose size the caller chooses. It makes them READY again, or

@@ -134,7 +134,7 @@ func (v Values) forReplay(s Selection) Values {
 		selectedTime = fmt.Sprint(v["CreatedOrNull"])
 	}
 	return v.With(Values{
-		"ByIDs": s.IDs != nil, "Republish": s.Republish, "SelectsWaiting": s.Waiting, "ByAddress": false,
+		"ByIDs": s.IDs != nil, "Republish": s.Republish, "SelectsWaiting": s.Waiting, "ByAddress": false, "ByNumber": false,
 		"ReplayTime": v[status+"Time"], "SelectedTime": selectedTime,
 	})
 }

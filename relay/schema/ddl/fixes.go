@@ -69,10 +69,6 @@ func AddColumns(f facts.Facts, names ...string) (statements []string) {
 	return statements
 }
 
-// HistoryNumber is the number of all rows that were already published when AddNumber added its
-// column. It is below every number that NumberOldRows gives, and JavaScript still reads it exactly.
-const HistoryNumber int64 = -1_000_000_000_000_000
-
 // AddNumber returns the statements that add and fill the column that orders events, and the name of
 // its new sequence. It uses a plain sequence, because adding an identity column would rewrite the
 // table.
@@ -85,7 +81,7 @@ func AddNumber(ctx context.Context, db *facts.Session, f facts.Facts) (statement
 	table, err := facts.QueryRow[struct{ Owner string }](ctx, db, f.Render("check_owner", nil), f.TableOID())
 	add := renderFile("add_number.sql", facts.Fragments{
 		"Table": f.Table.SQL(), "Column": quoted(f.Mapping.Sequence), "Sequence": name.SQL(), "SequenceName": literal(name.SQL()),
-		"Owner": table.Owner, "HistoryNumber": HistoryNumber,
+		"Owner": table.Owner, "HistoryNumber": sqlstore.HistoryNumber,
 	})
 	return append([]string{add}, Backfill(f)...), name.SQL(), err
 }
@@ -110,7 +106,7 @@ func NumberOldRows(f facts.Facts) string {
 	m := f.Mapping
 	values := facts.Fragments{
 		"Table": f.Table.SQL(), "Column": quoted(m.Sequence), "ID": quoted(m.ID), "Created": "", "Partition": "",
-		"HistoryNumber": HistoryNumber, "NotPublished": f.Unpublished(),
+		"HistoryNumber": sqlstore.HistoryNumber, "NotPublished": f.Unpublished(),
 	}
 	if !m.ByShard() {
 		values["NotPublished"] = f.Status() + " IS DISTINCT FROM " + literal(m.Sent)

@@ -229,7 +229,7 @@ func repeatedNumbers(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 		return nil, err
 	case number == nil:
 		return recentlyRepeatedNumbers(ctx, db, f)
-	case *number == ddl.HistoryNumber:
+	case *number == sqlstore.HistoryNumber:
 		return []Finding{repeatedNumberWarning(f, *number)}, nil
 	}
 	found := Finding{
@@ -261,7 +261,7 @@ func recentlyRepeatedNumbers(ctx context.Context, db *facts.Session, f facts.Fac
 	}
 	if m.CreatedAt != "" {
 		condition = fmt.Sprintf("(%s OR (%s > statement_timestamp() - interval '1 hour' AND %s <> %d))",
-			condition, f.Layout.Columns.Time(m.CreatedAt), quoted(m.Order()), ddl.HistoryNumber)
+			condition, f.Layout.Columns.Time(m.CreatedAt), quoted(m.Order()), sqlstore.HistoryNumber)
 	}
 	number, err := findRepeatedNumber(ctx, db, f, facts.Fragments{"Table": f.Sample(), "Waiting": facts.And(condition, f.Filter())})
 	if number == nil {
@@ -285,7 +285,7 @@ func repeatedNumberWarning(f facts.Facts, number int64) Finding {
 		Message: fmt.Sprintf("rows have the same number in column %s, such as %d, so their events may be out of order: ",
 			quoted(f.Mapping.Order()), number),
 	}
-	if number != ddl.HistoryNumber {
+	if number != sqlstore.HistoryNumber {
 		found.Message += causesOfRepeats
 		found.Advice = declareReadOnly + "; the warning ends when those rows are published and an hour old"
 		return found

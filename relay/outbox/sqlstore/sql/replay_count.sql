@@ -4,6 +4,9 @@ SELECT count(*)
 FROM (
     SELECT FROM {{.Table}} AS o
     WHERE {{template "matchesReplay" .}}
+      {{- if .ByNumber}}
+      AND o.{{.Order}} = @number::int8
+      {{- end}}
       AND {{template "isNotReplayed" .}}
     LIMIT @limit::int8
 ) AS remaining;
