@@ -5,8 +5,6 @@
 package integration
 
 import (
-	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -64,12 +62,9 @@ func takeOverOpenEntriesBothWays(t *testing.T, previous string) {
 func buildVersion(t *testing.T, commit string) string {
 	t.Helper()
 	needServers(t)
-	source := t.TempDir()
-	build := exec.CommandContext(t.Context(), "bash", "-ec", `git -C ../.. archive "$1" | tar -x -C "$2"; go -C "$2" build -buildvcs=false "$3" -o bin/relayfleet .`,
-		"build", commit, source, relays.WithoutManager)
-	output, err := build.CombinedOutput()
-	require.NoError(t, err, "%s", output)
-	return filepath.Join(source, "bin", "relayfleet")
+	program, err := relays.BuildCommit(t.Context(), t.TempDir(), commit)
+	require.NoError(t, err)
+	return program
 }
 
 // replaceTablesWithThoseOf leaves only what the program's schema print creates and grants.

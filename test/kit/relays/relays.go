@@ -41,6 +41,18 @@ func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	return binary, nil
 }
 
+// BuildCommit unpacks a commit of this repository into dir, builds its binary without the manager,
+// and returns the binary's path.
+func BuildCommit(ctx context.Context, dir, commit string) (string, error) {
+	const script = `git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$2"
+		go -C "$2" build -buildvcs=false "$3" -o bin/relayfleet .`
+	output, err := exec.CommandContext(ctx, "bash", "-ec", script, "build", commit, dir, WithoutManager).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("build commit %s: %w: %s", commit, err, output)
+	}
+	return filepath.Join(dir, "bin", "relayfleet"), nil
+}
+
 // Options say which relay to start. Binary, Dir, Name, and Settings or Config are required.
 type Options struct {
 	// Binary is the path that Build returned.

@@ -18,6 +18,7 @@ const (
 	// WithV1beta1 has API version v1beta1, settings of version 2, the table relayfleet_destination,
 	// and the trigger that needs no function. Its relays never wait as spares.
 	WithV1beta1 = "6a60cc34"
-	// WithSpares has relays that wait as spares, and the command selftest. It adds no stored format.
-	WithSpares = "494e55c3"
+	// WithSpares has relays that wait as spares, and the command selftest. When it adds an ordering
+	// column, the published rows share one number.
+	WithSpares = "d7b6bc3f"
 )
