@@ -1,6 +1,7 @@
 package postgres_test
 
 import (
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -127,6 +128,18 @@ func TestConnectUsesRotatedPassword(t *testing.T) {
 	conn, err := db.Connect(t.Context())
 	require.NoError(t, err)
 	require.NoError(t, conn.Close(t.Context()))
+}
+
+// PostgreSQL normalizes a password before it hashes it, so the driver has to do the same.
+func TestPasswordWithCompatibilityCharactersLogsIn(t *testing.T) {
+	const unusual = "gr²ün™-ﬁ"
+	d := database.New(t)
+	super, err := database.Server(t).Connect(t.Context(), d.Name)
+	require.NoError(t, err)
+	defer super.Close(t.Context())
+	database.Exec(t, super, "ALTER ROLE "+d.Role+" PASSWORD "+postgres.Literal(unusual))
+	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server(t).Password(d.Role), url.QueryEscape(unusual), 1))
+	require.NoError(t, d.Open(t).Pool().Ping(t.Context()))
 }
 
 func TestWrongPasswordAndDatabase(t *testing.T) {
