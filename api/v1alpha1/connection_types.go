@@ -48,8 +48,8 @@ type ClientCertificateReference struct {
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.caFrom) || !has(self.mode) || self.mode in ['VerifyFull', 'VerifyCA']",message="caFrom is not used with mode Require: write mode VerifyFull or VerifyCA, or leave caFrom out"
 type KafkaTLS struct {
-	// mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
-	// certificate only) or Require (encrypt without verification). Default: VerifyFull.
+	// mode is VerifyFull (verify certificate and host name), VerifyCA (skip the host name
+	// if caFrom has your own CA) or Require (encrypt without verification). Default: VerifyFull.
 	// +kubebuilder:validation:Enum=VerifyFull;VerifyCA;Require
 	// +optional
 	Mode string `json:"mode,omitempty"`

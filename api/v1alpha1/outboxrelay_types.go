@@ -394,7 +394,7 @@ type TLSMode string
 const (
 	// TLSVerifyFull: encrypted, certificate and host name are checked.
 	TLSVerifyFull TLSMode = "VerifyFull"
-	// TLSVerifyCA: encrypted, the certificate is checked, the host name is not.
+	// TLSVerifyCA: like TLSVerifyFull, but with the user's own CA the host name is not checked.
 	TLSVerifyCA TLSMode = "VerifyCA"
 	// TLSRequire: encrypted, nothing is checked.
 	TLSRequire TLSMode = "Require"
@@ -407,8 +407,8 @@ const (
 // +kubebuilder:validation:XValidation:rule="!has(self.caFrom) || !has(self.mode) || self.mode in ['VerifyFull', 'VerifyCA']",message="caFrom is not used with mode Require or Disable: write mode VerifyFull or VerifyCA, or leave caFrom out"
 // +kubebuilder:validation:XValidation:rule="!has(self.clientCertificateFrom) || !has(self.mode) || self.mode != 'Disable'",message="clientCertificateFrom is not used with mode Disable: write another mode, or leave it out"
 type DatabaseTLS struct {
-	// mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
-	// certificate only), Require (encrypt without verification) or Disable (no
+	// mode is VerifyFull (verify certificate and host name), VerifyCA (skip the host name
+	// if caFrom has your own CA), Require (encrypt without verification) or Disable (no
 	// encryption). A stricter sslmode in the URI takes precedence. Default: VerifyFull.
 	// +optional
 	Mode TLSMode `json:"mode,omitempty"`

@@ -41,7 +41,7 @@ func Classify(err error) *problem.Problem {
 		return stepProblem(problem.DatabaseFailed, problem.DetailTooOld, err)
 	}
 	if secret.CertificateFault(furthest) == problem.DetailNoSubjectAltName {
-		err = fmt.Errorf("%w, or use database.tls.mode VerifyCA and no stricter sslmode", secret.ErrNoSubjectAltName)
+		err = fmt.Errorf("%w, or %s", secret.ErrNoSubjectAltName, settingNames.Replace(problem.DatabaseOwnCAAdvice))
 		return &problem.Problem{Code: problem.TLSFailed, Details: []string{problem.DetailNoSubjectAltName}, Err: err}
 	}
 	if p := connectionProblem(furthest, err); isConnecting && p != nil {

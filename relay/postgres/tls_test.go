@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/authority"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
@@ -45,6 +46,37 @@ func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
 	}
 	p := connect()
 	require.ErrorContains(t, p, "no subject alternative name")
+	require.ErrorContains(t, p, "your own CA")
 	require.Equal(t, []string{problem.DetailNoSubjectAltName}, p.Details)
 	require.Equal(t, []string{problem.DetailOtherHost}, connect("other.example").Details)
+}
+
+func TestVerifyCAChecksTheHostUnlessTheCAIsTheUsers(t *testing.T) {
+	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true, Authority: testnet.PublicCA(t)})
+	covered, _, _ := strings.Cut(server.URL("postgres", "postgres"), "?")
+	uncovered := strings.Replace(covered, server.Address(), testnet.NewProxyAt(t, "127.0.0.2:0", server.Address()).Address(), 1)
+	for name, c := range map[string]struct {
+		mode  settings.TLSMode
+		query string
+	}{
+		"mode":                    {settings.TLSVerifyCA, "?sslmode=require"},
+		"sslmode above the mode":  {settings.TLSRequire, "?sslmode=verify-ca"},
+		"sslmode without setting": {"", "?sslmode=verify-ca"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := settings.Database{TLS: settings.TLS{Mode: c.mode}}
+			_, err := connectByURL(t, d, covered+c.query)
+			require.NoError(t, err)
+
+			_, err = connectByURL(t, d, uncovered+c.query)
+			requireStep(t, err, problem.TLSFailed, problem.DetailOtherHost, "connect by a name that it has")
+			require.ErrorContains(t, postgres.Classify(err), "your own CA")
+
+			if c.mode != "" {
+				d.TLS.CAFile = server.CAFile()
+			}
+			_, err = connectByURL(t, d, uncovered+c.query+"&sslrootcert="+server.CAFile())
+			require.NoError(t, err)
+		})
+	}
 }

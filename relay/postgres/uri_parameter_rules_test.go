@@ -3,12 +3,15 @@ package postgres
 import (
 	"crypto/tls"
 	"maps"
+	"os"
 	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/secret"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
 )
 
 // These tests only parse URIs. They resolve and dial nothing.
@@ -26,6 +29,11 @@ func modeOf(tlsConfig *tls.Config) settings.TLSMode {
 }
 
 func TestStricterOfURIAndModeAppliesToEveryHost(t *testing.T) {
+	ca, err := authority.New("tests")
+	require.NoError(t, err)
+	caFile := t.TempDir() + "/ca.crt"
+	require.NoError(t, os.WriteFile(caFile, ca.PEM(), 0o600))
+	ownCA := new(secret.Reader).ReadTLS("database.tls", settings.TLS{CAFile: caFile})
 	for query, demanded := range map[string]settings.TLSMode{
 		"": settings.TLSDisable, "sslmode=allow": settings.TLSDisable, "sslmode=prefer": settings.TLSDisable,
 		"sslmode=require": settings.TLSRequire, "ssl=true": settings.TLSRequire, "channel_binding=require": settings.TLSRequire, "sslnegotiation=direct": settings.TLSRequire,
@@ -34,12 +42,18 @@ func TestStricterOfURIAndModeAppliesToEveryHost(t *testing.T) {
 		"sslmode=verify-full&ssl=true": settings.TLSVerifyFull, "%73slmode=verify%2Dfull&sslmode=prefer": settings.TLSVerifyFull,
 	} {
 		for _, mode := range strengths {
-			parsed, err := Config{Database: settings.Database{TLS: settings.TLS{Mode: mode}}}.withDefaults().connection(credentials{uri: "postgres://u:p@a,b/d?" + query})
-			require.NoError(t, err, query)
-			want := strengths[max(strength(mode), strength(demanded))]
-			require.Equal(t, want, modeOf(parsed.TLSConfig), "%s with %s", query, mode)
-			require.Len(t, parsed.Fallbacks, 1)
-			require.Equal(t, want, modeOf(parsed.Fallbacks[0].TLSConfig), "%s with %s", query, mode)
+			for _, files := range []secret.TLSFiles{ownCA, {}} {
+				config := Config{Database: settings.Database{TLS: settings.TLS{Mode: mode}}}.withDefaults()
+				parsed, err := config.connection(credentials{uri: "postgres://u:p@a,b/d?" + query, tls: files})
+				require.NoError(t, err, query)
+				want := strengths[max(strength(mode), strength(demanded))]
+				if want == settings.TLSVerifyCA && files != ownCA {
+					want = settings.TLSVerifyFull
+				}
+				require.Equal(t, want, modeOf(parsed.TLSConfig), "%s with %s", query, mode)
+				require.Len(t, parsed.Fallbacks, 1)
+				require.Equal(t, want, modeOf(parsed.Fallbacks[0].TLSConfig), "%s with %s", query, mode)
+			}
 		}
 	}
 }

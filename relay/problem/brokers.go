@@ -40,13 +40,15 @@ var brokerUnreachableSteps = []Variant{
 		"and then that relays can use the address in its advertised.listeners; the relays' logs name it"},
 }
 
+const brokerOwnCAAdvice = "use spec.kafka.tls.mode VerifyCA with your own CA in spec.kafka.tls.caFrom"
+
 var brokerTLSSteps = []Variant{
 	{DetailBrokerNeedsTLS, "a port of {brokers} requires TLS: set spec.kafka.tls, or use a port without TLS"},
 	{DetailBrokerWithoutTLS, "{brokers} does not answer the TLS handshake with TLS: unless the broker is restarting, " +
 		"remove spec.kafka.tls, or put a broker's TLS port into spec.kafka.bootstrapServers"},
 	{DetailBrokerCA, "the certificate of {brokers} is from a CA that the relays do not trust: put that CA into spec.kafka.tls.caFrom"},
 	{DetailBrokerName, "a broker's certificate does not cover the name by which relays reach it, {brokers} or an advertised one: " +
-		"use a name that it covers, reissue it, or set spec.kafka.tls.mode to VerifyCA; the relays' logs have the names"},
+		"use a name that it covers, reissue it, or " + brokerOwnCAAdvice + "; the relays' logs have the names"},
 	{DetailBrokerExpired, "the certificate of {brokers}, or its CA, has expired or is not valid yet: " +
 		"renew it, unless the relays' clock is wrong"},
 }

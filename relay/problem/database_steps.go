@@ -27,12 +27,16 @@ var databaseNetworkSteps = []Variant{
 	notPostgreSQL,
 }
 
+// DatabaseOwnCAAdvice says how to accept a certificate that does not name the database's host.
+const DatabaseOwnCAAdvice = "use spec.database.tls.mode VerifyCA and no sslmode stricter than verify-ca, " +
+	"with your own CA in spec.database.tls.caFrom"
+
 var databaseTLSSteps = []Variant{
 	{DetailNoTLS, "the database answers that it does not offer TLS: turn on ssl in the server, or connect without TLS; " + stricterMode},
 	{DetailUnknownCA, "the TLS handshake fails, because no trusted CA has signed the database's certificate: " +
 		"provide its CA in spec.database.tls.caFrom; " + stricterMode},
 	{DetailOtherHost, "the TLS handshake fails, because the database's certificate does not cover the host in {uri}: " +
-		"connect by a name that it has, or reissue it; " + stricterMode},
+		"connect by a name that it has, reissue it, or " + DatabaseOwnCAAdvice},
 	{DetailServerExpired, "the TLS handshake fails, because the database's certificate or its CA has expired, " +
 		"or is not yet valid by the client's clock: renew it"},
 	notPostgreSQL,

@@ -78,8 +78,7 @@ var (
 		Dependency: Database, Recovery: Misconfigured, Reason: "DatabaseTLSFailed",
 		Variants: append(append([]Variant{{
 			DetailNoSubjectAltName,
-			"the database's certificate has no subject alternative name: " +
-				"reissue it with one, or use spec.database.tls.mode VerifyCA and no stricter sslmode",
+			"the database's certificate has no subject alternative name: reissue it with one, or " + DatabaseOwnCAAdvice,
 		}, identityUntrusted}, databaseTLSSteps...), alertVariants("the database", "spec.database")...),
 		Meaning: "The relays reject the server's certificate, the server rejects theirs, or it does not offer TLS.",
 		Action: "If the message names the client certificate, correct `database.tls.clientCertificateFrom`. " +
@@ -93,7 +92,7 @@ var (
 		Variants: append([]Variant{
 			tokenEndpointUntrusted, hangUpAfterTLS,
 			{DetailNoSubjectAltName, "the broker's certificate has no subject alternative name: " +
-				"reissue it with one, or set spec.kafka.tls.mode to VerifyCA"},
+				"reissue it with one, or " + brokerOwnCAAdvice},
 			identityUntrusted,
 		}, slices.Concat(alertVariants("{brokers}", "spec.kafka"), brokerTLSSteps)...),
 		Meaning: "The TLS handshake with the broker fails, or `kafka.tls` does not fit the port.",

@@ -29,9 +29,10 @@ func (r *Reader) ReadNamedTLS(t settings.TLS, ca, certificate, key string) TLSFi
 }
 
 // Config builds a TLS configuration from the files, and leaves ServerName to the caller. Mode
-// Require verifies nothing, VerifyCA only the certificate chain, and other modes also the host
-// name. An error is a *problem.Problem. It may be temporary, because certificate and key can
-// briefly mismatch during a rotation.
+// Require verifies nothing, and VerifyCA with a CA file only the certificate chain. Otherwise the
+// host name is verified too, since anyone can get a certificate from a public CA. An error is a
+// *problem.Problem. It may be temporary, because certificate and key can briefly mismatch during a
+// rotation.
 func (f TLSFiles) Config(mode settings.TLSMode) (*tls.Config, error) {
 	config, err := trusting(problem.DetailCA, f.ca)
 	if err != nil {
@@ -44,17 +45,16 @@ func (f TLSFiles) Config(mode settings.TLSMode) (*tls.Config, error) {
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}
-	switch mode {
-	case settings.TLSRequire:
+	switch {
+	case mode == settings.TLSRequire:
 		config.InsecureSkipVerify = true
-	case settings.TLSVerifyCA:
+	case mode == settings.TLSVerifyCA && config.RootCAs != nil:
 		// The library checks host name and chain together or neither, so verifyChain checks the chain.
 		config.InsecureSkipVerify = true
 		config.VerifyConnection = func(state tls.ConnectionState) error {
 			_, err := verifyChain(state, config.RootCAs)
 			return err
 		}
-	case settings.TLSVerifyFull, settings.TLSDisable:
 	}
 	return config, nil
 }

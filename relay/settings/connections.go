@@ -56,7 +56,7 @@ type TLSMode string
 const (
 	// TLSVerifyFull: encrypted, certificate and host name are checked. The default.
 	TLSVerifyFull TLSMode = "VerifyFull"
-	// TLSVerifyCA: encrypted, the certificate is checked, the host name is not.
+	// TLSVerifyCA: like TLSVerifyFull, but with the user's own CA the host name is not checked.
 	TLSVerifyCA TLSMode = "VerifyCA"
 	// TLSRequire: encrypted, nothing is checked.
 	TLSRequire TLSMode = "Require"
@@ -67,7 +67,8 @@ const (
 
 // TLS configures server verification and the client certificate.
 type TLS struct {
-	// Mode sets how the server is verified. Only the database allows Disable. Default: VerifyFull.
+	// Mode sets how the server is verified. VerifyCA skips the host name if caFile has your own CA.
+	// Only the database allows Disable. Default: VerifyFull.
 	Mode TLSMode `json:"mode,omitempty"`
 	// CAFile is a PEM file with the certificates to trust. Default: the system's.
 	CAFile string `json:"caFile,omitempty"`

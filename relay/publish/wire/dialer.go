@@ -299,7 +299,7 @@ func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, addres
 	}
 	_ = conn.Close()
 	if secret.CertificateFault(err) == problem.DetailNoSubjectAltName {
-		cause := fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", secret.ErrNoSubjectAltName)
+		cause := fmt.Errorf("%w, or %s", secret.ErrNoSubjectAltName, useOwnCA)
 		return nil, problem.WithCode(problem.TLSFailed, cause, problem.DetailNoSubjectAltName)
 	}
 	err = fmt.Errorf("%w: %w", errTLSHandshake, err)

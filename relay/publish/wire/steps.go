@@ -50,7 +50,7 @@ var adviceOnAnswers = []advice{
 	},
 	{
 		problem.TLSFailed, hasCertificateFault(problem.DetailOtherHost), problem.DetailBrokerName,
-		"use a name that the broker's certificate covers, reissue it for this one, or set kafka.tls.mode to VerifyCA",
+		"use a name that the broker's certificate covers, reissue it for this one, or " + useOwnCA,
 	},
 	{
 		problem.TLSFailed, hasCertificateFault(problem.DetailServerExpired), problem.DetailBrokerExpired,
@@ -93,6 +93,7 @@ const (
 	notRestarting = "unless the broker is restarting, "
 	useTLSPort    = "remove kafka.tls, or put a broker's TLS port into kafka.bootstrapServers"
 	mayLackTLS    = notRestarting + "the port may not use TLS: " + useTLSPort
+	useOwnCA      = "use kafka.tls.mode VerifyCA with your own CA in kafka.tls.caFile (caFrom in an OutboxRelay)"
 	useBrokerPort = "put a broker's port for clients into kafka.bootstrapServers"
 	checkPort     = "check that the broker is running, that the port in kafka.bootstrapServers is Kafka's, and whether it needs kafka.tls"
 )

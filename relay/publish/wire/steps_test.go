@@ -152,6 +152,23 @@ func TestFailedStepIsNamed(t *testing.T) {
 	}
 }
 
+func TestVerifyCAChecksTheHostUnlessTheCAIsTheUsers(t *testing.T) {
+	ca := testnet.PublicCA(t)
+	try := func(caFile string, hosts ...string) *problem.Problem {
+		cluster := startFake(t, kfake.TLS(testnet.ServerTLS(t, ca, authority.Request{Hosts: hosts})))
+		c := configOf(cluster.ListenAddrs()[0], &settings.TLS{Mode: settings.TLSVerifyCA, CAFile: caFile}, nil)
+		return tryBrokers(t, c, NewCredentials(c))
+	}
+	require.Nil(t, try("", "127.0.0.1"))
+	for advice, hosts := range map[string][]string{"use a name": {"other.example"}, "reissue it with one": nil} {
+		found := try("", hosts...)
+		require.NotNil(t, found)
+		require.Equal(t, problem.TLSFailed, found.Code)
+		require.Regexp(t, advice+".* your own CA in kafka.tls.caFile", found.Error())
+		require.Nil(t, try(fileWith(t, ca.PEM()), hosts...))
+	}
+}
+
 func TestFailureAfterASuccessIsAnOutage(t *testing.T) {
 	ca, err := authority.New("tests")
 	require.NoError(t, err)

@@ -2,6 +2,9 @@ package testnet
 
 import (
 	"crypto/tls"
+	"crypto/x509"
+	"os"
+	"sync"
 	"testing"
 	"time"
 
@@ -38,3 +41,24 @@ func UntrustedTLS(t testing.TB, ca *authority.Authority) map[string]*tls.Config 
 		"obsolete TLS version": obsolete,
 	}
 }
+
+// PublicCA returns a CA that stands in for the public ones. It replaces the system's roots for the
+// rest of the process. The calling test cannot be parallel.
+func PublicCA(t testing.TB) *authority.Authority {
+	t.Helper()
+	t.Setenv("GODEBUG", os.Getenv("GODEBUG")+",x509usefallbackroots=1")
+	ca, err := installPublicCA()
+	require.NoError(t, err)
+	return ca
+}
+
+var installPublicCA = sync.OnceValues(func() (*authority.Authority, error) {
+	ca, err := authority.New("public")
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca.PEM())
+	x509.SetFallbackRoots(roots)
+	return ca, nil
+})

@@ -11,8 +11,8 @@ import (
 //
 // DatabaseTLS configures TLS to PostgreSQL.
 type DatabaseTLSApplyConfiguration struct {
-	// mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
-	// certificate only), Require (encrypt without verification) or Disable (no
+	// mode is VerifyFull (verify certificate and host name), VerifyCA (skip the host name
+	// if caFrom has your own CA), Require (encrypt without verification) or Disable (no
 	// encryption). A stricter sslmode in the URI takes precedence. Default: VerifyFull.
 	Mode *apiv1alpha1.TLSMode `json:"mode,omitempty"`
 	// caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull

@@ -7,8 +7,8 @@ package v1alpha1
 //
 // KafkaTLS configures TLS to the brokers.
 type KafkaTLSApplyConfiguration struct {
-	// mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
-	// certificate only) or Require (encrypt without verification). Default: VerifyFull.
+	// mode is VerifyFull (verify certificate and host name), VerifyCA (skip the host name
+	// if caFrom has your own CA) or Require (encrypt without verification). Default: VerifyFull.
 	Mode *string `json:"mode,omitempty"`
 	// caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull
 	// or VerifyCA. Default: the image's CA bundle.
