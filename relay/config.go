@@ -28,7 +28,7 @@ func databaseConfig(s settings.Settings, name string) postgres.Config {
 func brokerConfig(s settings.Settings, name string) publish.Config {
 	c := publish.Config{
 		Kafka: s.Kafka, Topic: s.Topic, ClientID: clientName(name),
-		Ordered: s.Ordering.Mode == settings.OrderKey,
+		Ordered: s.Ordering.IsOn(),
 		// The broker gets only half of the lease to replicate a batch. The batch may first wait for
 		// another one, and its outcome must still be recorded before the lease ends.
 		ReplicationTimeout: s.Lease() / 2,
@@ -48,7 +48,7 @@ func clientName(name string) string {
 
 func orderOf(s settings.Settings) sqlstore.Order {
 	return sqlstore.Order{
-		ByKey: s.Ordering.Mode == settings.OrderKey, Halt: s.Ordering.OnFailed == settings.Halt,
+		ByKey: s.Ordering.IsOn(), WholeTable: s.Ordering.Mode == settings.OrderTable, Halt: s.Ordering.OnFailed == settings.Halt,
 		ByPriority: s.Priority.Enabled, OldestPercent: s.Priority.OldestPercent,
 	}
 }

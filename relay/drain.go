@@ -139,7 +139,7 @@ func (d *Drain) Run(ctx context.Context, r *Relay, work func(context.Context) er
 		defer stop()
 		worked <- work(ctx)
 	}()
-	table := drainedTable{r.store.Backlog, r.listerOfRowsLeft(), r.table.Capabilities(), r.settings.Ordering.Mode == settings.OrderKey}
+	table := drainedTable{r.store.Backlog, r.listerOfRowsLeft(), r.table.Capabilities(), r.settings.Ordering.IsOn()}
 	// Claims of a relay that has died or hangs end within this time.
 	left, err := d.wait(ctx, table, r.settings.MaxClaimDuration()+outagePatience)
 	stop()

@@ -209,7 +209,7 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		BatchSize:           s.BatchSize,
 		MaxBytes:            s.MaxBytesInFlight,
 		MaxClaimDuration:    s.MaxClaimDuration(),
-		Ordered:             s.Ordering.Mode == settings.OrderKey,
+		Ordered:             s.Ordering.IsOn(),
 		Retry: pipeline.RetryPolicy{
 			MaxAttempts: s.Retry.MaxAttempts, MaxAge: s.Retry.MaxAge(), Backoff: s.Retry.Backoff(), MaxBackoff: s.Retry.MaxBackoff(),
 		},

@@ -31,6 +31,7 @@ const (
 func every(name string) test { return test{store, "TestStore/Relayfleet/" + name} }
 
 var mutations = slices.Concat(
+	tableOrderMutations,
 	rowMutations, shardMutations, wakeUpMutations, settleMutations, badRowMutations, brokerMutations, checkMutations,
 	auditMutations, journalMutations, roundTripMutations, destinationMutations, oneClusterMutations, repairMutations,
 	peekMutations, spareMutations, statusMutations,
@@ -205,7 +206,7 @@ var rowMutations = []mutation{
 		"a later event of a key that is recorded before an earlier one",
 		overlay.Change{
 			File: pipeline + "/settle.go",
-			Old:  `bytes.Equal(events[i].Key, events[failed].Key)`,
+			Old:  `bytes.Equal(events[i].OrderKey(), events[failed].OrderKey())`,
 			New:  `bytes.Equal(nil, events[failed].Key)`,
 		},
 		test{pipeline, "TestLockedRowBlocksLaterEventsOfItsKey"},

@@ -14,7 +14,7 @@ import (
 // This file applies settings.Encoding: it writes a key or a payload as one value, as Kafka
 // Connect's converters do. NULL stays NULL in every encoding, so that a tombstone remains one.
 
-// convertKey applies encoding.key to the event, and saves the original key in RowKey. It returns a
+// convertKey applies encoding.key to the event, without changing its OrderKey. It returns a
 // refusal if the key cannot be encoded.
 func (f *framer) convertKey(ctx context.Context, e *event.Event) (refusal *event.Outcome) {
 	if e.Key == nil {
@@ -31,7 +31,7 @@ func (f *framer) convertKey(ctx context.Context, e *event.Event) (refusal *event
 		f.noteBareKey(cmp.Or(e.Topic, f.settings.Topic))
 	}
 	if key != nil {
-		e.RowKey, e.Key = e.Key, key
+		e.OrderedBy, e.Key = e.OrderKey(), key
 	}
 	return refusal
 }

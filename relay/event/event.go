@@ -15,11 +15,10 @@ type Event struct {
 	Row string
 	// Topic is the topic that the row names. If it is empty, the fleet's default topic applies.
 	Topic string
-	// Key decides the Kafka partition. An event with a nil key goes to any partition, in any order.
+	// Key decides the Kafka partition. It is nil for an event without a key.
 	Key []byte
-	// RowKey is the key as the row stores it. It is set only if an encoder has replaced Key, so read
-	// it through OrderKey.
-	RowKey []byte
+	// OrderedBy is set if Key does not tell which events stay in order. Read it through OrderKey.
+	OrderedBy []byte
 	// Payload is sent as it is; nil is a tombstone.
 	Payload []byte
 	// Headers are the row's own, in the order in which they are sent.
@@ -55,12 +54,13 @@ type Event struct {
 	Age time.Duration
 }
 
-// OrderKey returns the key that decides which events must stay in order: the key as the row stores
-// it. Key cannot serve for that after encoding. The same key has different Avro bytes in different
-// topics, and an event that could not be encoded keeps its stored key.
+// OrderKey is equal for the events that are ordered together, and nil for an event that has no
+// order. With ordering mode Table, the store gives all events the same one. Otherwise it is the key
+// as the row stores it. Key cannot serve for that after encoding: the same key has different Avro
+// bytes in different topics, and an event that could not be encoded keeps its stored key.
 func (e *Event) OrderKey() []byte {
-	if e.RowKey != nil {
-		return e.RowKey
+	if e.OrderedBy != nil {
+		return e.OrderedBy
 	}
 	return e.Key
 }

@@ -13,7 +13,7 @@ import (
 // ones.
 const (
 	CauseSecondJournal = "a relay has written the batch into a second journal table"
-	CauseOtherKey      = "the key has changed since the batch was sent, perhaps through a new key column or key encoding"
+	CauseOtherKey      = "the key has changed since the batch was sent, perhaps through a new key column, key encoding or ordering mode"
 
 	causeReturned = "rows that this relay has published are back in the table, perhaps from a dump"
 	causeChanged  = "rows were changed or deleted while their events were published"

@@ -125,7 +125,7 @@ const settleParts = 8
 func (p *Pipeline) split(events []event.Event, parts [][]int) [][]int {
 	failed, others := parts[0], slices.Clip(parts[1:])
 	if len(failed) == 1 {
-		if p.config.Ordered && events[failed[0]].Key != nil {
+		if p.config.Ordered && events[failed[0]].OrderKey() != nil {
 			return postpone(events, failed[0], others)
 		}
 		return append(others, failed)
@@ -147,7 +147,7 @@ func postpone(events []event.Event, failed int, others [][]int) [][]int {
 	for _, part := range others {
 		var rest []int
 		for _, i := range part {
-			if bytes.Equal(events[i].Key, events[failed].Key) {
+			if bytes.Equal(events[i].OrderKey(), events[failed].OrderKey()) {
 				last = append(last, i)
 			} else {
 				rest = append(rest, i)

@@ -164,10 +164,11 @@ var (
 	})
 	IndexDifferent = define("IndexDifferent", Row{
 		Dependency: Schema, Severity: Warning,
-		Message: "an index is not defined the way that relays need it; if the key has changed, relayfleet schema apply builds the right one",
+		Message: "an index is not defined the way that relays need it; " +
+			"if the key or the ordering mode has changed, relayfleet schema apply builds the right one",
 		Meaning: "An index has the expected name, but different columns or a different predicate. " +
 			"An equivalent index under another name is fine. " +
-			"`schema apply` replaces an index that was [built for another key](../guides/tables.md#change-the-key).",
+			"`schema apply` replaces an index that was [built for another key or ordering mode](../guides/tables.md#change-the-key).",
 	})
 	PlanUnsuitable = define("PlanUnsuitable", Row{
 		Dependency: Schema, Severity: Warning,

@@ -35,7 +35,7 @@ type Config struct {
 	// whenever another partition recovers. If other partitions or topics work, retryFor may choose
 	// another limit.
 	RetryFor time.Duration
-	// Ordered publishes the events of a key in the order of their batch, or not at all.
+	// Ordered publishes the events with one OrderKey in the order of their batch, or not at all.
 	Ordered bool
 	// Headers selects the headers that every record gets.
 	Headers HeaderStyle

@@ -139,8 +139,8 @@ func (d *delivery) postpone(f topicFailure, standing standing) bool {
 		d.setOutcome(f.unknown.events, unknown)
 	}
 	for _, i := range f.unsent {
-		// An event without a key stays unsent, and goes to a working partition with the next claim.
-		if d.events[i].Key != nil || !standing.hasWorkingPartition {
+		// An event without an order stays unsent, and goes to a working partition with the next claim.
+		if d.events[i].OrderKey() != nil || !standing.hasWorkingPartition {
 			d.outcomes[i] = outcome
 		}
 	}

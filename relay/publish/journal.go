@@ -75,7 +75,7 @@ func (d *delivery) rerouted(parts []event.Part) map[int]bool {
 	rerouted, isBlocked := map[int]bool{}, map[stream]bool{}
 	for i := range d.events {
 		to := stream{d.topicOf(i), string(d.events[i].OrderKey())}
-		hasOrder := d.config.Ordered && d.events[i].Key != nil
+		hasOrder := d.config.Ordered && d.events[i].OrderKey() != nil
 		topic, isInPart := entered[i]
 		hasNewTopic := (isInPart && topic != to.topic) || !isEnteredTopic[to.topic]
 		followsRerouted := hasOrder && isBlocked[to]

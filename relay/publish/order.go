@@ -8,7 +8,8 @@ import (
 
 // With ordering, an unpublished event blocks the later events of its key in the batch. They stay
 // Unsent and are claimed again after it. A rejected event blocks too: it may be retried until the
-// store records it as FAILED.
+// store records it as FAILED. "Key" means Event.OrderKey here, which with ordering mode Table is
+// the same for all events.
 //
 // Across batches the store keeps the order, because a key is in one batch at a time. Within a
 // partition, a chunk is sent only after the previous chunk has a known outcome.
@@ -40,7 +41,7 @@ func (d *delivery) removeBlocked() {
 	}
 	isBlocked := func(i int) bool {
 		blocker, blocked := first[string(d.events[i].OrderKey())]
-		return blocked && d.events[i].Key != nil && blocker < i
+		return blocked && d.events[i].OrderKey() != nil && blocker < i
 	}
 	for _, q := range d.queues {
 		q.chunks = d.without(q.chunks, isBlocked)

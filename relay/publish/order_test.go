@@ -24,7 +24,7 @@ func TestUnpublishedEventBlocksLaterEventsOfItsKey(t *testing.T) {
 	tooLarge := func(e *event.Event) { e.Payload = filler(2 << 20) }
 	invalid := func(e *event.Event) { e.Invalid = "headers is not a JSON object" }
 	elsewhere := func(e *event.Event) { e.Topic = "not.there" }
-	encoded := func(e *event.Event) { e.RowKey, e.Key = e.Key, []byte(`"a"`); invalid(e) }
+	encoded := func(e *event.Event) { e.OrderedBy, e.Key = e.Key, []byte(`"a"`); invalid(e) }
 	published, rejected, refused, unsent := event.Published, event.PermanentError, event.RetriableError, event.Unsent
 	for name, tc := range map[string]struct {
 		spoil func(*event.Event)

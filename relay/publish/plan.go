@@ -35,7 +35,7 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 			continue
 		}
 		if d.events[i].Key == nil && forKeyless[name] == nil {
-			forKeyless[name] = d.config.Cluster.topics.forKeyless(name, t)
+			forKeyless[name] = d.keylessPartitions(i, t)
 		}
 		partition, err := p.choose(d.events[i].Key, d.records[i].size(), t.Partitions, forKeyless[name])
 		if err != nil {
@@ -58,6 +58,16 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 		d.enqueue(to, topics[to.Topic].Limit, indexes[to], d.queues[:inherited])
 	}
 	d.removeBlocked()
+}
+
+// keylessPartitions returns the partitions that may take event i, which has no key. If the event
+// has an order all the same, it always gets the first partition, even while that is out. In any
+// other, its retry could land behind a later event.
+func (d *delivery) keylessPartitions(i int, t *wire.Topic) []int32 {
+	if d.events[i].OrderKey() != nil {
+		return t.Partitions[:1]
+	}
+	return d.config.Cluster.topics.forKeyless(d.topicOf(i), t)
 }
 
 // enqueue adds events to the queue of their partition, which may be one inherited from a journal

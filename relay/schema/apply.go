@@ -249,7 +249,7 @@ func (p *planner) noteOutdatedIndexes(ctx context.Context) error {
 		}
 	}
 	if len(drops) > 0 {
-		p.note("some indexes were built for another key, and slow inserts down; " +
+		p.note("some indexes were built for another key or ordering mode, and slow inserts down; " +
 			"once all relays have the new settings, run these statements one at a time: " + strings.Join(drops, " "))
 	}
 	return nil

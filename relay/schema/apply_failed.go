@@ -19,19 +19,26 @@ func failedRowNotes(ctx context.Context, db *facts.Session, f facts.Facts) []str
 		column, isFailed = m.FailedAt, facts.And(f.Layout.Columns.IsSet(m.FailedAt), f.Unpublished())
 	}
 	canBlock := f.Use.Order.Halt && m.RecordsFailed()
-	if !canBlock || !f.HasColumn(column) || !f.HasColumn(m.Key) {
+	key := m.Key
+	if f.Use.Order.WholeTable { // A row without a key blocks too.
+		key = m.ID
+	}
+	if !canBlock || !f.HasColumn(column) || !f.HasColumn(key) {
 		return nil
 	}
 	count, err := facts.QueryRow[struct{ Failed, Keys int64 }](ctx, db,
-		f.Render("apply_failed", facts.Fragments{"Column": sqlstore.Quoted(m.Key), "Condition": facts.And(isFailed, f.Filter())}))
+		f.Render("apply_failed", facts.Fragments{"Column": sqlstore.Quoted(key), "Condition": facts.And(isFailed, f.Filter())}))
 	if err != nil || count.Keys == 0 {
 		return nil
 	}
+	effect := fmt.Sprintf("the later events of their keys (rows: %d, keys: %d)", count.Failed, count.Keys)
+	if f.Use.Order.WholeTable {
+		effect = fmt.Sprintf("all later events (rows: %d)", count.Failed)
+	}
 	// The command cannot name the present time: rows without a time of failure get one from Apply.
-	return []string{fmt.Sprintf("FAILED rows block the later events of their keys (rows: %d, keys: %d). "+
-		"Once the table is prepared, `relayfleet failed discard --config FILE --database-url URL "+
-		"--failed-before $(date -u +%%FT%%TZ) --reason TEXT --execute` "+
-		"or `kubectl relayfleet discard` moves them all to the audit table. With replay in place of discard, they are published late. "+
-		"With ordering.onFailed: Skip, they stay, and no FAILED row blocks its key",
-		count.Failed, count.Keys)}
+	return []string{"FAILED rows block " + effect + ". " +
+		"Once the table is prepared, `relayfleet failed discard --config FILE --database-url URL " +
+		"--failed-before $(date -u +%FT%TZ) --reason TEXT --execute` " +
+		"or `kubectl relayfleet discard` moves them all to the audit table. With replay in place of discard, they are published late. " +
+		"With ordering.onFailed: Skip, they stay, and block nothing"}
 }

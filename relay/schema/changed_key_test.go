@@ -9,6 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
@@ -87,4 +88,19 @@ func TestApplyLeavesAnIndexThatTheUserHasChanged(t *testing.T) {
 	require.Equal(t, 3, built)
 	require.NotContains(t, strings.Join(drops, " "), "outbox_shards")
 	require.Equal(t, []problem.Code{problem.IndexDifferent}, schema.Codes(checkAll(t, ownerChecker(t, d, byShard)).Findings, schema.Warning))
+}
+
+func TestApplyBuildsTheIndexesOfAnotherOrderingMode(t *testing.T) {
+	t.Parallel()
+	d, wholeTable := database.NewEmpty(t, publicOutbox), byShard
+	d.Mapping, wholeTable.Preset, wholeTable.Order.WholeTable = settings.PresetQueue.Mapping(), "Queue", true
+	_, created := apply(t, ownerChecker(t, d, wholeTable), false, d.Role)
+	require.Empty(t, created.Findings)
+	requireIndexesReplaced(t, d, byShard, 4)
+	requireIndexesReplaced(t, d, wholeTable, 4)
+
+	d.Mapping.Key = ""
+	built, _ := applyIndexes(t, d, wholeTable)
+	require.Zero(t, built, "these indexes do not depend on the key")
+	requireIndexesReplaced(t, d, schema.Use{Retention: byShard.Retention}, 4)
 }

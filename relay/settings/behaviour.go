@@ -15,13 +15,17 @@ const (
 
 // Ordering says in which order events are published.
 type Ordering struct {
-	// Mode is the ordering mode. Key publishes the events of each key in order. Default: Key with
-	// claims by shard and a key column, otherwise None.
+	// Mode is the ordering mode. Key publishes the events of each key in order. Table publishes all
+	// events of a partition in order, and requires claims by shard. Default: Key with claims by shard
+	// and a key column, otherwise None.
 	Mode OrderingMode `json:"mode,omitempty"`
-	// OnFailed decides whether a FAILED event blocks later events with the same key. It requires mode
-	// Key. Default: Halt.
+	// OnFailed decides whether a FAILED event blocks later events: those with the same key in mode
+	// Key, and all in mode Table. It requires one of these modes. Default: Halt.
 	OnFailed OnFailed `json:"onFailed,omitempty"`
 }
+
+// IsOn says whether earlier events hold up later ones.
+func (o Ordering) IsOn() bool { return o.Mode == OrderKey || o.Mode == OrderTable }
 
 // OrderingMode is an order of publication.
 type OrderingMode string
@@ -33,6 +37,8 @@ const (
 	// OrderKey publishes the events of each key in order. Only a duplicate can arrive after a later
 	// event of its key.
 	OrderKey OrderingMode = "Key"
+	// OrderTable orders the events of each partition as if they all had one key.
+	OrderTable OrderingMode = "Table"
 )
 
 // OnFailed says what a FAILED event does to later ones of its key.

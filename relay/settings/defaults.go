@@ -43,7 +43,7 @@ func (s Settings) withDefaults() Settings {
 	setDefault(&s.BatchSize, defaultBatchSize)
 	setDefault(&s.Delivery, AtLeastOnce)
 	setDefault(&s.Ordering.Mode, OrderNone)
-	if s.Ordering.Mode == OrderKey {
+	if s.Ordering.IsOn() {
 		setDefault(&s.Ordering.OnFailed, Halt)
 	}
 	if s.Priority.Enabled {

@@ -146,13 +146,18 @@ func (p *problems) behaviour(s Settings, m TableMapping) {
 	p.check(s.Delivery != ExactlyOnce || m.ByShard(), "delivery",
 		"ExactlyOnce needs claims by shard, because the next owner of a shard repeats its unfinished batch: "+
 			"use a table without a status column, such as preset Queue, or leave delivery out")
-	oneOf(p, "ordering.mode", s.Ordering.Mode, OrderNone, OrderKey)
-	if s.Ordering.Mode == OrderKey {
+	oneOf(p, "ordering.mode", s.Ordering.Mode, OrderNone, OrderKey, OrderTable)
+	if s.Ordering.IsOn() {
 		oneOf(p, "ordering.onFailed", s.Ordering.OnFailed, Halt, Skip)
-		p.check(m.ByShard() || s.Mapping.hasRisingColumn(), "ordering.mode",
-			"Key needs a number that rises with every insert: map mapping.columns.sequence")
 	} else {
-		p.check(s.Ordering.OnFailed == "", "ordering.onFailed", "is only for ordering.mode Key")
+		p.check(s.Ordering.OnFailed == "", "ordering.onFailed", "is only for ordering.mode Key or Table")
+	}
+	if !m.ByShard() {
+		p.check(s.Ordering.Mode != OrderKey || s.Mapping.hasRisingColumn(), "ordering.mode",
+			"Key needs a number that rises with every insert: map mapping.columns.sequence")
+		p.check(s.Ordering.Mode != OrderTable, "ordering.mode",
+			"Table needs claims by shard, because one relay must own all rows: "+
+				"use a table without a status column, such as preset Queue, or choose Key")
 	}
 	if s.Priority.Enabled {
 		between(p, "priority.oldestPercent", s.Priority.OldestPercent, 1, 50)

@@ -142,7 +142,7 @@ func (c *connection) buildBatch(ctx context.Context, claim *claim) (event.Batch,
 		claim.free(empty)
 	}
 	c.beginEntry(claim)
-	batch := claim.batch()
+	batch := claim.batch(c.store.config.Order)
 	// If a full claim has neither sent, blocked nor failed any row, all its rows were locked by other
 	// transactions. The next claim would list the same rows, so More must not be set, or the claimer
 	// would spin.

@@ -230,8 +230,11 @@ func (c *claim) numbers(yield func(int64) bool) {
 
 func (c *claim) isIsolated() bool { return c.request.SuspectedPoison && len(c.rows) == 1 }
 
+// wholeTable is the OrderKey of all events with ordering mode Table.
+var wholeTable = []byte("table")
+
 // batch hands the events to the pipeline.
-func (c *claim) batch() event.Batch {
+func (c *claim) batch(order sqlstore.Order) event.Batch {
 	b := event.Batch{
 		Started:      time.Now(),
 		AgedAt:       c.tableReadAt,
@@ -249,6 +252,9 @@ func (c *claim) batch() event.Batch {
 	for i := range b.Events {
 		e := &b.Events[i]
 		e.Attempts = int(c.rows[i].attempts) + 1
+		if order.WholeTable {
+			e.OrderedBy = wholeTable
+		}
 		if b.Isolated {
 			e.Attempts += c.scans[0].crashes.FailuresInARow()
 		}

@@ -5,6 +5,9 @@
 // A row's number is its value in the ordering column, which a sequence fills. I2 and the like are
 // in docs/contributing/invariants.md.
 //
+// A key, in this package, is the set of rows with one key hash. With ordering mode Table, all rows
+// have the hash 0. They are then one key in shard 0, and the other shards stay empty.
+//
 // # The parts
 //
 // What a relay knows about its shards belongs to one database session, and is discarded when that

@@ -29,6 +29,17 @@ func (s *Store) newJournal() *journal.Journal {
 	})
 }
 
+// keyFormatHash covers what decides a record's key, and is not in the row's key hash. With ordering
+// mode Table, that includes the key column. Its hash leaves the shard's bits alone, so that a row
+// whose digest has not changed is still in the same shard.
+func (c Config) keyFormatHash() int64 {
+	hash := journal.KeyFormatHash(c.KeyFormat)
+	if c.Order.WholeTable {
+		hash ^= journal.KeyFormatHash(c.Mapping.Key) * Count
+	}
+	return hash
+}
+
 func (s *Store) inJournal(r *row) journal.Row {
 	digest := journal.Digest(r.eventID, r.keyHash^s.keyFormatHash)
 	return journal.Row{ID: r.key.ID, Partition: r.key.Partition, Version: r.xmin, Digest: digest}

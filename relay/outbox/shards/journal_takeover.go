@@ -190,7 +190,25 @@ func (c *connection) rememberPublished(ctx context.Context, records []journal.Re
 		c.planner.removeLater(r.row)
 	}
 	_ = c.removePending(ctx) // Claims and a background task meet the same error.
-	return nil
+	if !slices.ContainsFunc(found, func(r storedRow) bool { return !r.hasSameKey }) {
+		return nil
+	}
+	return c.doubtMovedRows(ctx, records[0].Shard, namedRows{named, writtenAt})
+}
+
+// doubtMovedRows counts the published rows as in doubt that are still in the table, and that another
+// key or ordering mode may have moved to another shard. That shard's record does not list them, so
+// its next owner could publish them again. The next write of countIn stores the count.
+func (c *connection) doubtMovedRows(ctx context.Context, countIn int64, published namedRows) error {
+	left, err := c.findRows(ctx, published.rows, published.writtenAt)
+	var eventIDs []string
+	for i := range left {
+		if r := &left[i]; !r.hasSameKey && !r.isChanged {
+			eventIDs = append(eventIDs, r.eventID)
+		}
+	}
+	c.journal.Doubt(journal.CauseOtherKey, countIn, eventIDs...)
+	return err
 }
 
 func byNumber(rows []storedRow) []storedRow {
@@ -234,7 +252,7 @@ func (c *connection) claimRepeat(ctx context.Context, claim *claim, table []jour
 		claim.entry.Finish()
 		return event.Batch{More: true}, err
 	}
-	batch := claim.batch()
+	batch := claim.batch(c.store.config.Order)
 	batch.More = true
 	return batch, nil
 }

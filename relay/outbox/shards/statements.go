@@ -48,10 +48,14 @@ func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 
 // shardValues returns the SQL expressions for a row's key hash and its shard. A row without a key
 // uses its number as the hash, and so counts as a key of its own. Two keys with the same 64-bit
-// hash are ordered as if they were one key.
+// hash are ordered as if they were one key, so one hash for all rows orders the whole table. That
+// hash is computed from a column, because the planner uses no index for a constant.
 func (c Config) shardValues(l sqlstore.Layout, column func(name string) string) sqlstore.Values {
 	hash := "(" + column(c.Mapping.Order()) + "::int8)"
-	if c.Mapping.Key != "" {
+	switch {
+	case c.Order.WholeTable:
+		hash = "(" + hash + " & 0)"
+	case c.Mapping.Key != "":
 		key := l.Columns.KeyText(c.Mapping.Key, column(c.Mapping.Key))
 		hash = fmt.Sprintf("COALESCE(hashtextextended(%s, 0), %s)", key, column(c.Mapping.Order()))
 	}

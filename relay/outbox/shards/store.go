@@ -65,7 +65,7 @@ type Store struct {
 // New validates the mapping without connecting. The caller must keep Run running for as long as it
 // claims.
 func New(db *postgres.DB, config Config) (s *Store, err error) {
-	s = &Store{config: config, keyFormatHash: journal.KeyFormatHash(config.KeyFormat), minListedKeys: minListedKeys}
+	s = &Store{config: config, keyFormatHash: config.keyFormatHash(), minListedKeys: minListedKeys}
 	s.changed, s.balanceDue = make(chan struct{}, 1), make(chan struct{}, 1)
 	s.withoutShards = &session{cursor: cursor.New()}
 	s.Table, err = sqlstore.NewTable(db, sqlstore.Config(config), config.dialect(), s.forgetPositions)
@@ -132,6 +132,9 @@ func (c Config) ConfigHash() uint32 {
 	terms = append(terms, sqlstore.KeyTerms(c.KeyFormat)...)
 	if c.ExactlyOnce { // Beside a relay that ignores the journal, a repeat could follow newer events.
 		terms = append(terms, "exactly once")
+	}
+	if c.Order.WholeTable {
+		terms = append(terms, "whole table")
 	}
 	sum := sha256.Sum256([]byte(strings.Join(terms, "\x00")))
 	return binary.BigEndian.Uint32(sum[:])

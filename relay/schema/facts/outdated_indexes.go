@@ -10,8 +10,9 @@ import (
 )
 
 // FindOutdatedIndexes names the indexes that are like the wanted one, except that they were built
-// for another key column, or for none. It considers only the names that Apply gives, and ignores an
-// index that differs in any other way, because the user may have changed that one on purpose.
+// for another key column, for none, or for another ordering mode. It considers only the names that
+// Apply gives, and ignores an index that differs in any other way, because the user may have
+// changed that one on purpose.
 func FindOutdatedIndexes(ctx context.Context, db *Session, f Facts, wanted sqlstore.Index) (names []string, _ error) {
 	for _, i := range f.Indexes {
 		if !f.isNamedAfter(i, wanted.Name) {
@@ -56,7 +57,9 @@ func isForOtherKey(ctx context.Context, db *Session, f Facts, i Index, wanted sq
 func (f Facts) withOtherKeys(i Index) (others []Facts) {
 	var keys []string
 	if f.Mapping.ByShard() {
-		keys = append(keys, "")
+		wholeTable := f
+		wholeTable.Use.Order.WholeTable = true
+		others, keys = append(others, wholeTable), append(keys, "")
 	}
 	used := f.inputsOf(i.Keys[0])
 	for _, c := range f.Columns { // An index has the expression of a virtual column, and not its name.
@@ -65,9 +68,9 @@ func (f Facts) withOtherKeys(i Index) (others []Facts) {
 		}
 	}
 	for _, key := range keys {
-		if key != f.Mapping.Key {
+		if key != f.Mapping.Key || f.Use.Order.WholeTable {
 			other := f
-			other.Mapping.Key, other.Layout.PlainKeys = key, !isHash(i.Keys[0])
+			other.Mapping.Key, other.Layout.PlainKeys, other.Use.Order.WholeTable = key, !isHash(i.Keys[0]), false
 			others = append(others, other)
 		}
 	}

@@ -37,7 +37,7 @@ func indexFinding(f facts.Facts, wanted sqlstore.Index, outdated, statements []s
 	switch name := quoted(existing.Name); {
 	case len(outdated) > 0:
 		found.Code = problem.IndexDifferent
-		found.Message = fmt.Sprintf("index %s, for %s, was built for another key", quoted(outdated[0]), wanted.Serves)
+		found.Message = fmt.Sprintf("index %s, for %s, was built for another key or ordering mode", quoted(outdated[0]), wanted.Serves)
 		found.Advice = "run relayfleet schema apply, which builds the right one and prints how to drop the other; writers are not blocked"
 	case existing.Name == "":
 		found.Code = problem.IndexMissing
@@ -117,7 +117,7 @@ func limitingIndexes(ctx context.Context, db *facts.Session, f facts.Facts) (nam
 
 // VirtualKey warns if the event key is a virtual generated column, which each claim must compute.
 func VirtualKey(f facts.Facts) []Finding {
-	if !f.Use.Order.ByKey || f.Layout.Columns[f.Mapping.Key].Virtual == "" {
+	if !f.Use.Order.ByKey || f.Use.Order.WholeTable || f.Layout.Columns[f.Mapping.Key].Virtual == "" {
 		return nil
 	}
 	return []Finding{{

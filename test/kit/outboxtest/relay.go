@@ -111,10 +111,10 @@ func (r *Relay) Publish(b event.Batch) (published []string) {
 	var unsent []int
 	for i, e := range b.Events {
 		switch refusal, isRefused := r.Refuse[nameOf(e)]; {
-		case e.Key != nil && blocked[string(e.Key)]:
+		case e.OrderKey() != nil && blocked[string(e.OrderKey())]:
 			unsent = append(unsent, i)
 		case isRefused:
-			settlements[i], blocked[string(e.Key)] = refusal, true
+			settlements[i], blocked[string(e.OrderKey())] = refusal, true
 			delete(r.Refuse, nameOf(e))
 		default:
 			settlements[i], published = Sent, append(published, nameOf(e))
@@ -128,7 +128,10 @@ func (r *Relay) Publish(b event.Batch) (published []string) {
 
 // Drain publishes until the store is idle. It lists the events by key, and those of a key in the
 // order of publication.
-func (r *Relay) Drain() string {
+func (r *Relay) Drain() string { return ByKey(strings.Fields(r.DrainInOrder())) }
+
+// DrainInOrder is like Drain, but lists all events in the order of publication.
+func (r *Relay) DrainInOrder() string {
 	var published []string
 	for idle, claims := 0, 0; idle < 2; claims++ {
 		require.Less(r.t, claims, maxClaims, "the table does not drain")
@@ -141,7 +144,7 @@ func (r *Relay) Drain() string {
 			require.NoError(r.t, store.FollowTable(r.t.Context()))
 		}
 	}
-	return ByKey(published)
+	return strings.Join(published, " ")
 }
 
 // Await is Drain with a relay's periodic tasks, repeated until the wanted events have been
