@@ -60,6 +60,8 @@
 //
 //	two relays, exactly once
 //	                        with wakeUp.mode Poll, on a table without the trigger
+//	two relays, exactly once, Table
+//	                        the same with ordering.mode Table and its indexes; only in the part drain
 //	Debezium                with BENCH_PEERS=1
 //	Debezium, exactly once  with BENCH_PEERS=1: distributed Connect, a Kafka transaction for each
 //	                        poll, backoffs of 1 ms, and a read_committed consumer
@@ -99,6 +101,10 @@
 //
 //	BENCH=everyday BENCH_PARTS=rates BENCH_ONLY=relay BENCH_RATES=20 BENCH_SECONDS=5 \
 //	    BENCH_RUNS=1 BENCH_EVENTS=10000 make bench
+//
+// This compares the drains of both ordering modes and Debezium, all with exactly once:
+//
+//	BENCH=everyday BENCH_PEERS=1 BENCH_PARTS=drain BENCH_ONLY='two relays|Debezium,' make bench
 //
 // Where the figures come from:
 //

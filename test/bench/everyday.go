@@ -16,6 +16,7 @@ import (
 // The names of the fleets. Only those that say so run without a standby.
 const (
 	twoRelaysName   = "two relays, exactly once"
+	tableOrderName  = "two relays, exactly once, Table"
 	singleName      = "no standby, at least once"
 	singleOnceName  = "no standby, exactly once"
 	twoNotifiedName = "no standby, two relays"
@@ -163,10 +164,13 @@ func (d *ordinaryDay) fleets(s *site, names ...string) (wanted []entrant) {
 		if kind != singleName {
 			relay.delivery = settings.ExactlyOnce
 		}
-		if kind == twoRelaysName { // The checklist leaves the trigger out beside a standby.
+		if kind == tableOrderName {
+			relay.ordering.Mode = settings.OrderTable
+		}
+		if kind == twoRelaysName || kind == tableOrderName { // The checklist leaves the trigger out beside a standby.
 			relay.wakeUp.Mode = settings.WakeUpPoll
 		}
-		if kind == twoRelaysName || kind == twoNotifiedName {
+		if kind == twoRelaysName || kind == tableOrderName || kind == twoNotifiedName {
 			size = 2
 		}
 		wanted = append(wanted, entrant{newFleet(relay, size), s})

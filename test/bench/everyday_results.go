@@ -20,6 +20,7 @@ import (
 // version.
 var contenderIDs = map[string]results.Contender{
 	twoRelaysName:    results.TwoRelays,
+	tableOrderName:   results.TwoRelaysTableOrder,
 	debeziumName:     results.Debezium,
 	debeziumOnceName: results.DebeziumExactlyOnce,
 	pollersName:      results.TwoPollers,

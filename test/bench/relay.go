@@ -98,7 +98,9 @@ func (o *relayProcess) prepare(ctx context.Context, s *services) (int, error) {
 	if !o.mapping.ByShard() {
 		return 0, s.createOutbox(ctx)
 	}
-	ddl, err := tablesql.Print(string(o.mapping.Preset), o.table, relayRole, schema.Use{ExactlyOnce: o.delivery == settings.ExactlyOnce})
+	use := schema.Use{ExactlyOnce: o.delivery == settings.ExactlyOnce}
+	use.Order.WholeTable = o.ordering.Mode == settings.OrderTable
+	ddl, err := tablesql.Print(string(o.mapping.Preset), o.table, relayRole, use)
 	if err != nil {
 		return 0, err
 	}

@@ -111,6 +111,8 @@ const (
 	TwoRelays           Contender = "two-relays"
 	Debezium            Contender = "debezium"
 	DebeziumExactlyOnce Contender = "debezium-exactly-once"
+	// TwoRelaysTableOrder is TwoRelays with ordering mode Table.
+	TwoRelaysTableOrder Contender = "two-relays-table-order"
 	// TwoPollers are replicas of the hand-written program in test/bench/poller.
 	TwoPollers Contender = "two-pollers"
 )
