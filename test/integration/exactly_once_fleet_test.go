@@ -36,6 +36,8 @@ type onceEvent struct {
 	// isOptional: the row or its topic was deleted, or the event has failed.
 	isOptional bool
 	replays    int
+	// inTableOrder events must be in order among each other within a partition, whatever their keys.
+	inTableOrder bool
 }
 
 const eventNamePrefix = "event-no-"
@@ -89,7 +91,7 @@ func (f *onceFleet) commitEvents(events []*onceEvent) []*onceEvent {
 	f.t.Helper()
 	var keys, topics, payloads []string
 	for _, e := range events {
-		e.name = fmt.Sprintf("%s%05d", eventNamePrefix, len(f.events))
+		e.name = fmt.Sprintf("%s%06d", eventNamePrefix, len(f.events))
 		payload := []byte(e.name + " ")
 		for len(payload) <= e.padding {
 			payload = append(payload, rand.Text()...)
@@ -97,7 +99,7 @@ func (f *onceFleet) commitEvents(events []*onceEvent) []*onceEvent {
 		f.events, keys, topics, payloads = append(f.events, e), append(keys, e.key), append(topics, e.topic), append(payloads, string(payload))
 	}
 	rows, err := f.Owner.Query(f.t.Context(), `INSERT INTO outbox (key, topic, payload)
-		SELECT key, NULLIF(NULLIF(topic, ''), $4), convert_to(payload, 'UTF8') FROM unnest($1::text[], $2::text[], $3::text[]) AS e (key, topic, payload)
+		SELECT NULLIF(key, ''), NULLIF(NULLIF(topic, ''), $4), convert_to(payload, 'UTF8') FROM unnest($1::text[], $2::text[], $3::text[]) AS e (key, topic, payload)
 		RETURNING event_id::text`, keys, topics, payloads, f.Name)
 	require.NoError(f.t, err)
 	ids, err := pgx.CollectRows(rows, pgx.RowTo[string])
@@ -144,6 +146,7 @@ func (f *onceFleet) readTopics() map[*onceEvent][]onceRecord {
 	}
 	for _, topic := range f.topics {
 		newest, last := map[string]string{}, map[string]string{}
+		newestOfAnyKey := map[int]string{}
 		for line := range strings.Lines(f.runProgram("kcat", "-C", "-e", "-q", "-b", f.Settings.Kafka.BootstrapServers[0], "-t", topic,
 			"-X", "isolation.level=read_uncommitted", "-X", "fetch.wait.max.ms=10", "-f", `%p\t%k\t%h\t%s\n`)) {
 			fields := strings.Split(strings.TrimSpace(line), "\t")
@@ -159,6 +162,10 @@ func (f *onceFleet) readTopics() map[*onceEvent][]onceRecord {
 			require.Contains(f.t, strings.Split(fields[2], ","), "event-id="+e.id)
 			if len(records[e]) == 0 {
 				require.Greater(f.t, name, newest[stream], "%s is out of order", stream)
+			}
+			if len(records[e]) == 0 && e.inTableOrder {
+				require.Greater(f.t, name, newestOfAnyKey[partition], "partition %d of %s is out of order", partition, topic)
+				newestOfAnyKey[partition] = name
 			}
 			newest[stream], last[stream] = max(newest[stream], name), name
 			records[e] = append(records[e], onceRecord{partition, fields[3]})

@@ -32,7 +32,8 @@ func TestEveryPairOfFeatures(t *testing.T) {
 	t.Parallel()
 	combinations := coverPairs()
 	requireEveryPair(t, combinations)
-	for _, c := range effort.Pick(coverValues(combinations), combinations) {
+	wholeTable := withTableOrder(combinations)
+	for _, c := range effort.Pick(append(coverValues(combinations), wholeTable[0]), slices.Concat(combinations, wholeTable)) {
 		t.Run(c.String(), func(t *testing.T) {
 			t.Parallel()
 			f := &featureFleet{bareFleet: newBareFleet(t, c["setup"] != "create"), combination: c}
@@ -89,6 +90,9 @@ func (f *featureFleet) settingsLines() []string {
 	}[c["topics"]], map[string]string{
 		"Poll": "wakeUp: {mode: Poll}", "Notify": "wakeUp: {mode: Notify, channel: outbox}",
 	}[c["wakeUp"]]}
+	if f.has("wholeTable") {
+		lines = append(lines, "ordering: {mode: Table}")
+	}
 	if f.has("rateLimit") {
 		lines = append(lines, fmt.Sprint("maxEventsPerSecond: ", featureRate))
 	}
@@ -237,13 +241,18 @@ func (f *featureFleet) killInBatch() {
 	r.kill()
 }
 
-// failAndReplay requires that a FAILED event blocks only the later events of its key, and that they
-// follow its replay.
+// failAndReplay requires that a FAILED event blocks only the later events of its key, or all with
+// ordering mode Table, and that they follow its replay.
 func (f *featureFleet) failAndReplay() {
 	f.insert(refusedEvent + 2*featureKeys - f.events)
 	f.awaitRows(1, "failed_at IS NOT NULL")
-	f.awaitRows(3, "sent_at IS NULL")
-	require.Len(f.t, f.texts("SELECT DISTINCT key FROM outbox WHERE sent_at IS NULL"), 1)
+	if f.has("wholeTable") { // Other partitions may have taken the rest of its batch, so only new events tell.
+		f.insert(featureKeys)
+		f.awaitRows(featureKeys, fmt.Sprint("next_attempt_at = 'infinity' AND id > ", f.events-featureKeys))
+	} else {
+		f.awaitRows(3, "sent_at IS NULL")
+		require.Len(f.t, f.texts("SELECT DISTINCT key FROM outbox WHERE sent_at IS NULL"), 1)
+	}
 	f.exec(fmt.Sprintf(`UPDATE outbox SET payload = '{"n":%d,"pad":""}' WHERE failed_at IS NOT NULL`, refusedEvent))
 	f.run("failed replay --execute --reason repaired --requested-by test", "--failed-before", time.Now().UTC().Format(time.RFC3339Nano))
 	f.awaitRows(0, "sent_at IS NULL")
@@ -319,11 +328,19 @@ func (f *featureFleet) requireRecords() {
 		want[key] = append(want[key], n)
 	}
 	var times []time.Time
+	byPartition := map[string][]int{}
 	for _, r := range records {
 		n, key := f.numberOf(r), string(r.Key)
 		f.requireShape(r, n)
 		if !slices.Contains(got[key], n) {
 			got[key], times = append(got[key], n), append(times, r.Timestamp)
+			partition := fmt.Sprint(r.Topic, "/", r.Partition)
+			byPartition[partition] = append(byPartition[partition], n)
+		}
+	}
+	if f.has("wholeTable") {
+		for partition, numbers := range byPartition {
+			require.IsIncreasing(f.t, numbers, "the events of %s", partition)
 		}
 	}
 	require.Equal(f.t, want, got, "the events of each key, in the order of their first records")

@@ -38,7 +38,7 @@ func (c combination) has(feature string) bool { return c[feature] == "on" }
 
 func (c combination) String() string {
 	var parts []string
-	for _, name := range featureNames {
+	for _, name := range slices.Sorted(maps.Keys(c)) {
 		if c.has(name) {
 			parts = append(parts, name)
 		} else if c[name] != "off" {
@@ -101,6 +101,18 @@ func coverValues(combinations []combination) (chosen []combination) {
 		}
 	}
 	return chosen
+}
+
+// withTableOrder returns copies of enough combinations to pair ordering mode Table with each value
+// of each feature. The mode is not among features, because claims in rows refuse it.
+func withTableOrder(combinations []combination) (copies []combination) {
+	byShard := slices.DeleteFunc(slices.Clone(combinations), func(c combination) bool { return c["delivery"] == "inRows" })
+	for _, c := range coverValues(byShard) {
+		c = maps.Clone(c)
+		c["wholeTable"] = "on"
+		copies = append(copies, c)
+	}
+	return copies
 }
 
 func requireEveryPair(t *testing.T, combinations []combination) {

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/releases"
 )
 
@@ -36,6 +37,17 @@ func TestUpgradeFromV1beta1VersionNeedsNoDDL(t *testing.T) {
 func TestUpgradeFromVersionWithSparesNeedsNoDDL(t *testing.T) {
 	t.Parallel()
 	upgradeWithoutDDL(t, buildVersion(t, releases.WithSpares))
+}
+
+// A relay that took the value for Key would break the order without a word.
+func TestEarlierVersionRefusesTableOrder(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	f.Binary, f.Settings.Ordering.Mode = buildVersion(t, releases.WithSpares), settings.OrderTable
+	output, err := f.publishOne()
+	require.Error(t, err)
+	require.Regexp(t, `ordering\.mode.*must be one of None, Key, not .*Table`, output)
+	require.Zero(t, f.recordsIn(f.Name))
 }
 
 // upgradeWithoutDDL lets this version and the previous program take turns on the tables that the

@@ -15,6 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
@@ -32,6 +33,15 @@ func newFixture(t *testing.T, preset, kind string, number int) fixture {
 	t.Helper()
 	table := outbox.Table{Schema: fmt.Sprintf("lab_%s_%d", kind, number), Name: cmp.Or(presets[preset], "outbox")}
 	return fixture{Database: database.NewPreset(t, preset, table), preset: preset, kind: kind}
+}
+
+// indexForTableOrder replaces the preset's indexes with those of ordering mode Table.
+func (b fixture) indexForTableOrder(t *testing.T) {
+	t.Helper()
+	config := shards.Config{Table: b.Table, Mapping: b.Mapping, Order: sqlstore.Order{ByKey: true, WholeTable: true}}
+	for _, index := range config.Indexes(sqlstore.Layout{}) {
+		database.Exec(t, b.Owner, "DROP INDEX "+quote(b.Table.Schema)+"."+quote(index.Name)+";"+index.Create)
+	}
 }
 
 func (b fixture) worker(t *testing.T) worker {

@@ -46,11 +46,12 @@ var setups = []setup{
 	{Preset: "StatusCodes", Workers: 3, Batch: 1, Ordered: true},
 	{Preset: "Token", Workers: 6, Batch: 7},
 	{Preset: "Debezium", Workers: 1, Batch: 100, Pooled: true},
+	{Preset: queuePreset, Workers: 3, Batch: 7, Ordered: true, WholeTable: true},
 }
 
 // Two relay processes go through one history of commits, rollbacks, rejections, lost
-// acknowledgements and relay faults. Every setup must publish the same events, in key order where
-// configured.
+// acknowledgements and relay faults. Every setup must publish the same events, in the order
+// that it promises.
 func TestOneHistoryPublishesTheSameInEverySetup(t *testing.T) {
 	seed := cmp.Or(*historySeed, effort.Seed())
 	t.Logf("again: go test ./test/lab -run %s -history %d", t.Name(), seed)
@@ -63,6 +64,10 @@ func TestOneHistoryPublishesTheSameInEverySetup(t *testing.T) {
 			require.ElementsMatch(t, h.committed(), slices.Collect(maps.Keys(got.first)))
 			if s.Ordered {
 				require.Equal(t, h.byKey(func(e planned) int { return e.number }), h.byKey(func(e planned) int { return got.first[e.id] }))
+			}
+			if s.WholeTable { // The topic has one partition.
+				byPosition := func(a, b string) int { return cmp.Compare(got.first[a], got.first[b]) }
+				require.Equal(t, h.committed(), slices.SortedFunc(maps.Keys(got.first), byPosition))
 			}
 			t.Logf("%d events, %d duplicates", len(got.first), got.records-len(got.first))
 		})
@@ -222,6 +227,9 @@ func newHistoryRun(t *testing.T, s setup, b fixture) *historyRun {
 	require.NoError(t, err)
 	t.Cleanup(p.consumer.Close)
 	p.settings = relaySettings{Setup: s, Table: p.Table, Database: p.Config(), Broker: p.broker.ListenAddrs()}
+	if s.WholeTable {
+		b.indexForTableOrder(t)
+	}
 	if s.Pooled {
 		pooler := pgbouncer.StartForTest(t, database.Server(t), pgbouncer.Options{Roles: []string{p.Role}, PoolSize: 3})
 		p.WriteURI(t, pooler.URI(p.Name, p.Role))

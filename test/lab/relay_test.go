@@ -61,7 +61,8 @@ func childRelay(ctx context.Context) error {
 	defer db.Close()
 	m, _ := settings.LookupPreset(s.Setup.Preset)
 	store, err := newStore(db, sqlstore.Config{
-		Table: s.Table, Mapping: m, Lease: shortLease, Order: sqlstore.Order{ByKey: s.Setup.Ordered}, UsesSpares: s.Setup.Spares,
+		Table: s.Table, Mapping: m, Lease: shortLease, UsesSpares: s.Setup.Spares,
+		Order: sqlstore.Order{ByKey: s.Setup.Ordered, WholeTable: s.Setup.WholeTable},
 	})
 	if err != nil {
 		return err
@@ -149,13 +150,17 @@ type setup struct {
 	Workers, Batch int
 	// Ordered: by key. Pooled: behind PgBouncer in transaction mode.
 	Ordered, Pooled bool
+	// WholeTable extends Ordered to events with different keys.
+	WholeTable bool
 	// Spares lets one relay keep all shards. Otherwise both work.
 	Spares bool
 }
 
 func (s setup) String() string {
 	text := fmt.Sprintf("%s, %d workers, batches of %d", s.Preset, s.Workers, s.Batch)
-	if s.Ordered {
+	if s.WholeTable {
+		text += ", whole table"
+	} else if s.Ordered {
 		text += ", by key"
 	}
 	if s.Spares {

@@ -28,7 +28,7 @@ func TestRandomShardHistories(t *testing.T) {
 	seed := cmp.Or(*historySeed, effort.Seed())
 	t.Logf("again: go test ./test/lab -run %s -history %d", t.Name(), seed)
 	halt, skip, deletes := sqlstore.Order{ByKey: true, Halt: true}, sqlstore.Order{ByKey: true}, &sqlstore.Retention{}
-	for i, c := range []struct {
+	cases := []struct {
 		name   string
 		config shards.Config
 	}{
@@ -36,7 +36,10 @@ func TestRandomShardHistories(t *testing.T) {
 		{"Skip", shards.Config{Order: skip, Retention: deletes}},
 		{"Halt, rows kept", shards.Config{Order: halt}},
 		{"any order", shards.Config{Retention: deletes}},
-	} {
+		{"whole table, Halt", shards.Config{Order: sqlstore.Order{ByKey: true, WholeTable: true, Halt: true}, Retention: deletes}},
+		{"whole table, Skip, rows kept", shards.Config{Order: sqlstore.Order{ByKey: true, WholeTable: true}}},
+	}
+	for i, c := range effort.Pick(cases[:len(cases)-1], cases) {
 		t.Run(c.name, func(t *testing.T) {
 			m := newShardMachine(t, c.config, rand.New(rand.NewPCG(seed, uint64(i))))
 			for range effort.Pick(2, 12) {
@@ -76,6 +79,9 @@ func newShardMachine(t *testing.T, config shards.Config, random *rand.Rand) *sha
 		shardModel: shardModel{order: config.Order}, fixture: b, t: t, random: random, config: config,
 		relayRole: b.Connect(t, b.Role), reached: map[string]int{},
 		writers: []*lateWriter{{conn: b.Connect(t, database.Owner)}, {conn: b.Connect(t, database.Owner)}},
+	}
+	if config.Order.WholeTable {
+		b.indexForTableOrder(t)
 	}
 	m.keys = m.findKeys()
 	m.exec(t, "CREATE TABLE "+standbyOf(b.Table)+" (LIKE %s)")

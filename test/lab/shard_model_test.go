@@ -20,7 +20,7 @@ type shardModel struct {
 type queueRow struct {
 	id, key       string
 	number, shard int64
-	// follows are the events of the key that were committed before this one was inserted.
+	// follows are the preceding events that were committed before this one was inserted.
 	follows   []*queueRow
 	published bool
 	// skipped: later events were allowed to overtake it.
@@ -51,9 +51,11 @@ func (m *shardModel) find(id string) *queueRow {
 	return m.rows[slices.IndexFunc(m.rows, func(w *queueRow) bool { return w.id == id })]
 }
 
-// precedes reports whether ordering puts a before b. Events without a key have no order.
+// precedes reports whether ordering puts a before b. Events without a key have an order only if the
+// whole table has one.
 func (m *shardModel) precedes(a, b *queueRow) bool {
-	return m.order.ByKey && a.key != "" && a.key == b.key && a.number < b.number
+	haveSameKey := a.key != "" && a.key == b.key
+	return m.order.ByKey && (haveSameKey || m.order.WholeTable) && a.number < b.number
 }
 
 // earlier returns the events with one of the statuses that precede w.

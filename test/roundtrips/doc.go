@@ -4,7 +4,7 @@
 // without a fault show which round trips there are, so a new statement joins by itself
 // (cases_test.go). A case runs the scenario once more on a database and a topic of its own
 // (fleet_test.go), and one fault strikes one round trip (faults_test.go). The fleet must then
-// publish everything within two leases, lose nothing and keep the order of each key
+// publish everything within two leases, lose nothing and keep the order of each key or partition
 // (verdict_test.go).
 //
 // `make test` runs a sample with some fixed cases (kills_test.go), and `hack/verify round_trips`

@@ -38,6 +38,9 @@ type fleet struct {
 	target *faultCase
 	// events are in the order of their commits.
 	events []event
+	// mayPass has the ids of the events that another partition may take from the batch of the
+	// refused event. While it is set, awaitRows counts only the other rows, once they are held up.
+	mayPass []string
 	// slowest is the longest that events have waited, from their commit or a later fault.
 	slowest time.Duration
 

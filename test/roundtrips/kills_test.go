@@ -28,6 +28,11 @@ var killsBeforeTheAnswer = map[mode]fixedCase{
 		[]step{(*fleet).start, (*fleet).join, (*fleet).publishBatches},
 		faultCase{roundTrip: firstSend, fault: killed, lease: longLease},
 	},
+	wholeTable: {
+		"a spare keeps the order across keys",
+		[]step{(*fleet).start, (*fleet).join, (*fleet).publishBatches, (*fleet).refuseAndReplay},
+		faultCase{roundTrip: firstSend, fault: killed, lease: longLease},
+	},
 	atLeastOnce: {
 		"the shards are free before the lease ends",
 		[]step{(*fleet).start, (*fleet).publishOneBatch},

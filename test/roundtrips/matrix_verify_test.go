@@ -35,7 +35,7 @@ func TestEveryFaultAtEveryRoundTrip(t *testing.T) {
 			cases := s.discover(t, m.wholeScenario(), 5)
 			fmt.Printf("%s has %d cases\n", t.Name(), len(cases))
 			if m.preset == settings.PresetQueue {
-				requireChangesOfRole(t, cases)
+				requireChangesOfRole(t, m, cases)
 			}
 			// Cases that compute and cases that wait alternate, and a run that is interrupted has tried some
 			// of each.
@@ -58,7 +58,7 @@ func TestEveryFaultAtEveryRoundTrip(t *testing.T) {
 
 // requireChangesOfRole fails if the scenario has lost a round trip that only its timing brings
 // about.
-func requireChangesOfRole(t *testing.T, cases []faultCase) {
+func requireChangesOfRole(t *testing.T, m mode, cases []faultCase) {
 	t.Helper()
 	requireCase := func(phase, name string) {
 		isIt := func(c faultCase) bool { return c.phase == phase && c.name == name }
@@ -67,6 +67,9 @@ func requireChangesOfRole(t *testing.T, cases []faultCase) {
 	requireCase(anyPhase, "peek")
 	requireCase(anyPhase, "guard,ownership_guard,version") // This is the renewal of a lease.
 	for phase, names := range changesOfRole {
+		if m == wholeTable && (phase == phaseSpread || phase == phaseShare) {
+			continue
+		}
 		for _, name := range names {
 			requireCase(phase, name)
 		}

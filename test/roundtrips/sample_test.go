@@ -39,6 +39,9 @@ func TestSampleOfFaults(t *testing.T) {
 				require.NoError(t, err)
 			})
 		})
+		if m == wholeTable { // Its round trips are those of exactlyOnce, so the kill is enough.
+			return
+		}
 		cases := slices.DeleteFunc(s.discover(t, shortScenario, 1), func(c faultCase) bool { return c.phase == anyPhase })
 		// Unlike a shuffle, a hash draws the same cases when other round trips come or go.
 		rank := func(c faultCase) []byte { return new(sha256.Sum256(fmt.Append(nil, seed, m, c)))[:] }

@@ -35,6 +35,9 @@ func (m mode) wholeScenario() []step {
 	if m.preset != settings.PresetQueue {
 		return slices.Concat(batchScenario, renewalSteps)
 	}
+	if m == wholeTable { // One shard has all rows, so no backlog spreads.
+		return slices.Concat(batchScenario, handOverSteps, renewalSteps)
+	}
 	return slices.Concat(batchScenario, handOverSteps, spreadSteps, renewalSteps)
 }
 
@@ -78,6 +81,8 @@ const (
 type event struct {
 	id, key   string
 	isRefused bool
+	// partition is known only for an event that was read from the topic.
+	partition int32
 }
 
 const keys = 6
@@ -140,10 +145,20 @@ func (f *fleet) publishBatches(ctx context.Context) error {
 }
 
 // refuseAndReplay commits an event above the topic's limit, between two others of its key, and one
-// more when it is FAILED. The later ones must wait.
+// more when it is FAILED. The later ones must wait, and with ordering mode Table so must the whole
+// second commit.
 func (f *fleet) refuseAndReplay(ctx context.Context) error {
 	events := onAllKeys(3)
 	events[keys].isRefused = true
+	waiting := 3
+	if f.mode == wholeTable {
+		waiting = 2 + keys
+		for _, e := range events[keys:] {
+			if e.key != events[keys].key {
+				f.mayPass = append(f.mayPass, e.id)
+			}
+		}
+	}
 	if err := f.commit(ctx, phaseRefusal, events); err != nil {
 		return err
 	}
@@ -153,9 +168,10 @@ func (f *fleet) refuseAndReplay(ctx context.Context) error {
 	if err := f.commit(ctx, phaseRefusal, onAllKeys(1)); err != nil {
 		return err
 	}
-	if err := f.awaitRows(ctx, rowCounts{Unpublished: 3, Failed: 1}); err != nil {
+	if err := f.awaitRows(ctx, rowCounts{Unpublished: waiting, Failed: 1}); err != nil {
 		return err
 	}
+	f.mayPass = nil
 	return f.replayEvent(ctx)
 }
 
@@ -332,7 +348,9 @@ func (f *fleet) awaitRows(ctx context.Context, wanted rowCounts) error {
 			return false, err
 		}
 		asked := time.Now()
-		err := f.Owner.QueryRow(ctx, "SELECT count(*), count(failed_at) FROM outbox WHERE sent_at IS NULL").Scan(&found.Unpublished, &found.Failed)
+		err := f.Owner.QueryRow(ctx, `SELECT count(*), count(failed_at) FROM outbox WHERE sent_at IS NULL
+			AND ($1::text[] IS NULL OR (event_id::text <> ALL ($1) AND coalesce(failed_at, next_attempt_at) IS NOT NULL))`,
+			f.mayPass).Scan(&found.Unpublished, &found.Failed)
 		if found != wanted {
 			f.slowest = max(f.slowest, min(asked.Sub(began), asked.Sub(f.lastFault())))
 		}

@@ -30,18 +30,20 @@ const binaryVariable = "ROUND_TRIPS_BINARY"
 // connection.
 const relayRole = "relay"
 
-// mode is a way of claiming and delivery.
+// mode is a way of claiming, delivery and ordering.
 type mode struct {
 	name     string
 	preset   settings.Preset
 	delivery settings.Delivery
+	ordering settings.OrderingMode
 }
 
 var (
-	exactlyOnce = mode{"ExactlyOnce", settings.PresetQueue, settings.ExactlyOnce}
-	atLeastOnce = mode{"AtLeastOnce", settings.PresetQueue, settings.AtLeastOnce}
-	inRows      = mode{"Rows", settings.PresetRelayfleet, settings.AtLeastOnce}
-	modes       = []mode{exactlyOnce, atLeastOnce, inRows}
+	exactlyOnce = mode{"ExactlyOnce", settings.PresetQueue, settings.ExactlyOnce, settings.OrderKey}
+	atLeastOnce = mode{"AtLeastOnce", settings.PresetQueue, settings.AtLeastOnce, settings.OrderKey}
+	inRows      = mode{"Rows", settings.PresetRelayfleet, settings.AtLeastOnce, settings.OrderKey}
+	wholeTable  = mode{"Table", settings.PresetQueue, settings.ExactlyOnce, settings.OrderTable}
+	modes       = []mode{exactlyOnce, atLeastOnce, inRows, wholeTable}
 )
 
 func (m mode) String() string { return m.name }
@@ -133,7 +135,7 @@ func (s site) configure(name string) *testfleet.Fleet {
 	f := testfleet.New(testfleet.Config{Name: name, Role: relayRole, Binary: s.binary, Brokers: brokers}, "public", s.mode.preset)
 	f.SetLease(lease)
 	f.Settings.Destination.Protect = new(true)
-	f.Settings.Delivery, f.Settings.Ordering.Mode, f.Settings.BatchSize = s.mode.delivery, settings.OrderKey, batchSize
+	f.Settings.Delivery, f.Settings.Ordering.Mode, f.Settings.BatchSize = s.mode.delivery, s.mode.ordering, batchSize
 	// The default is a sixth of the default lease.
 	f.Settings.Retry.BackoffSeconds = int(lease.Seconds()) / 6
 	f.Settings.Database.TLS.Mode = settings.TLSDisable

@@ -27,7 +27,10 @@ func (f *fleet) judge(ctx context.Context) error {
 	if f.mode.delivery != settings.ExactlyOnce {
 		return compare(f.events, records, true)
 	}
-	return errors.Join(compare(f.events, records, false), f.judgeDoubts(ctx))
+	if f.mode == wholeTable {
+		err = compareAcrossKeys(f.events, records)
+	}
+	return errors.Join(err, compare(f.events, records, false), f.judgeDoubts(ctx))
 }
 
 // compare requires that the events of each key first appear in the order of their commits, and all
@@ -56,6 +59,19 @@ func compare(committed, records []event, mayRepeat bool) error {
 	return errors.Join(problems...)
 }
 
+// compareAcrossKeys requires that the records of each partition are in the order of their commits.
+func compareAcrossKeys(committed, records []event) error {
+	newest := map[int32]int{}
+	for _, r := range records {
+		number := slices.IndexFunc(committed, func(e event) bool { return e.id == r.id })
+		if number < newest[r.partition] {
+			return fmt.Errorf("event %d is out of order: it follows event %d in partition %d", number, newest[r.partition], r.partition)
+		}
+		newest[r.partition] = number
+	}
+	return nil
+}
+
 func TestCompareNamesEachViolation(t *testing.T) {
 	first, second, other := event{id: "1", key: "a"}, event{id: "2", key: "a"}, event{id: "3", key: "b"}
 	committed := []event{first, second, other}
@@ -65,6 +81,9 @@ func TestCompareNamesEachViolation(t *testing.T) {
 	require.ErrorContains(t, compare(committed, []event{second, first, other}, true), "out of order")
 	require.ErrorContains(t, compare(committed, []event{first, other}, true), "lost")
 	require.ErrorContains(t, compare(committed[:2], committed, true), "never committed")
+	require.ErrorContains(t, compareAcrossKeys(committed, []event{other, first, second}), "out of order")
+	other.partition = 1
+	require.NoError(t, compareAcrossKeys(committed, []event{other, first, second}))
 }
 
 // judgeDoubts allows only the part of the refused event, and only after a fault: the refusal of a
@@ -130,7 +149,7 @@ func (f *fleet) readTopic(ctx context.Context) (records []event, err error) {
 			if !slices.ContainsFunc(r.Headers, isID) {
 				return nil, fmt.Errorf("the record of %s lacks its header event-id", r.Value)
 			}
-			records = append(records, event{id: string(r.Value), key: string(r.Key)})
+			records = append(records, event{id: string(r.Value), key: string(r.Key), partition: r.Partition})
 		}
 	}
 	return records, nil
