@@ -196,7 +196,7 @@ func (c *connection) rememberPublished(ctx context.Context, records []journal.Re
 	return c.doubtMovedRows(ctx, records[0].Shard, namedRows{named, writtenAt})
 }
 
-// doubtMovedRows counts the published rows as in doubt that are still in the table, and that another
+// doubtMovedRows counts as in doubt the published rows that are still in the table and that another
 // key or ordering mode may have moved to another shard. That shard's record does not list them, so
 // its next owner could publish them again. The next write of countIn stores the count.
 func (c *connection) doubtMovedRows(ctx context.Context, countIn int64, published namedRows) error {
