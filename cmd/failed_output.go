@@ -75,7 +75,7 @@ func writeOne(w io.Writer, row sqlstore.FailedRow, payload bool) error {
 		{"created", formatTime(row.CreatedAt)},
 		{"failed", formatTime(row.FailedAt)},
 		{"error", formatText(row.Error)},
-		{"blocks", formatBlocked(row.Blocked) + " later events of its key"},
+		{"blocks", formatBlocked(row.Blocked) + " later events"},
 	} {
 		fmt.Fprintf(table, "%s:\t%s\n", line[0], line[1])
 	}

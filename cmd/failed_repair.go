@@ -36,8 +36,8 @@ run it again. It resumes where it stopped, and replays no event twice.`,
 func newFailedDiscard() *cobra.Command {
 	return newRepair(&settings.Replay{Discard: true}, &cobra.Command{
 		Use:   "discard (--database-url URL | --config FILE) --failed-before TIME --reason TEXT",
-		Short: "Discards FAILED events, so that later events of their keys can be published",
-		Long: `Discards FAILED events, so that later events of their keys can be published.
+		Short: "Discards FAILED events, so that the events that they block can be published",
+		Long: `Discards FAILED events, so that the events that they block can be published.
 
 Without --execute, this is a dry run that only counts the events.
 

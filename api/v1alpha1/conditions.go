@@ -39,7 +39,7 @@ const (
 	// ConditionKeyOrderKept is False for an hour after the topic gains partitions, because
 	// keys may move and a lagging consumer may read newer events first. It is also False
 	// while the table's sequence is not increasing, and Unknown while relays cannot verify
-	// that. Present only in ordering mode Key.
+	// that. Absent in ordering mode None.
 	ConditionKeyOrderKept = "KeyOrderKept"
 	// ConditionNotificationsHeard: new rows trigger notifications and the relays receive
 	// them. When False, relays fall back to polling. Present only in wakeUp mode Notify.

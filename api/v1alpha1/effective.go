@@ -58,6 +58,9 @@ func (s *OutboxRelaySpec) EffectiveOrderingMode() string {
 	return cmp.Or(s.Ordering.Mode, OrderingNone)
 }
 
+// OrdersTable says whether one relay publishes all events, and one event can block them all.
+func (s *OutboxRelaySpec) OrdersTable() bool { return s.Ordering.Mode == OrderingTable }
+
 func isUnmapped(column *Name) bool { return column != nil && *column == "" }
 
 // Effective returns the policy with defaults applied. The maximum is never below the

@@ -111,8 +111,7 @@ type Summary struct {
 	// +optional
 	Reason string `json:"reason,omitempty"`
 
-	// ordering is the ordering mode in effect: Key, or None if events may overtake each
-	// other.
+	// ordering is the ordering mode in effect: Key, Table or None.
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	Ordering string `json:"ordering,omitempty"`
@@ -190,9 +189,8 @@ type BacklogStatus struct {
 	// +optional
 	OldestUnsentAgeSeconds *int64 `json:"oldestUnsentAgeSeconds,omitempty"`
 
-	// eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
-	// excludes rows blocked by an earlier event of their key. With claims by shard it
-	// includes the events in flight.
+	// eligible is the number of claimable rows, up to countLimit. It excludes rows blocked by
+	// an earlier event. With claims by shard it includes the events in flight.
 	// +optional
 	Eligible *int64 `json:"eligible,omitempty"`
 
@@ -211,7 +209,7 @@ type BacklogStatus struct {
 	Failed *int64 `json:"failed,omitempty"`
 
 	// blocked is the number of rows, up to countLimit, that wait behind a FAILED or retrying
-	// event with the same key. They are not eligible. Absent unless the ordering mode is Key.
+	// event. Absent in ordering mode None.
 	// +optional
 	Blocked *int64 `json:"blocked,omitempty"`
 

@@ -28,9 +28,9 @@ const (
 // +kubebuilder:printcolumn:name="Lag",type=integer,JSONPath=`.status.summary.lagSeconds`,description="backlog age in seconds, without blocked rows"
 // +kubebuilder:printcolumn:name="Target",type=integer,JSONPath=`.status.scaling.effective.targetBacklogAgeSeconds`,description="the backlog age in seconds above which the fleet grows"
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
-// +kubebuilder:printcolumn:name="Blocked",type=integer,JSONPath=`.status.summary.blocked`,description="rows that wait for an earlier event of their key"
+// +kubebuilder:printcolumn:name="Blocked",type=integer,JSONPath=`.status.summary.blocked`,description="rows that wait for an earlier event"
 // +kubebuilder:printcolumn:name="Oldest",type=integer,JSONPath=`.status.summary.oldestUnsentSeconds`,description="age in seconds of the oldest unpublished row, also of a blocked one"
-// +kubebuilder:printcolumn:name="Ordering",type=string,JSONPath=`.status.summary.ordering`,description="Key if the events of a key are published in order"
+// +kubebuilder:printcolumn:name="Ordering",type=string,JSONPath=`.status.summary.ordering`,description="the ordering mode"
 // +kubebuilder:printcolumn:name="Sampled",type=date,JSONPath=`.status.backlog.sampledAt`,description="age of the numbers"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Desired",type=integer,JSONPath=`.status.scaling.desiredReplicas`,priority=1
@@ -107,6 +107,7 @@ type OutboxRelayList struct {
 // +kubebuilder:validation:XValidation:rule="!self.?provision.?topic.hasValue() || has(self.topic)",message="only the topic of spec.topic can be created: write topic, or leave provision.topic out",fieldPath=".provision"
 // +kubebuilder:validation:XValidation:rule="!self.?provision.?table.hasValue() || has(self.provision.table.ownerURIFrom) || self.?database.?pooling.orValue('Session') != 'Transaction'",message="a table cannot be created through a pooler in transaction mode: write provision.table.ownerURIFrom, with a direct URI",fieldPath=".provision"
 // +kubebuilder:validation:XValidation:rule="self.?provision.?table.?existingRows.orValue('Publish') != 'Skip' || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0",message="existingRows Skip is for claims by shard: with a status column, relays publish the rows that have the status ready",fieldPath=".provision"
+// +kubebuilder:validation:XValidation:rule="self.?ordering.?mode.orValue('') != 'Table' || self.?mapping.?preset.orValue('') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0",message="ordering mode Table needs claims by shard, because one relay must own all rows: use preset Queue"
 type OutboxRelaySpec struct {
 	// table is the outbox table, as "schema.table", or as "table" in the schema public. Each
 	// part can have up to 63 lower-case letters, digits and underscores. Set either table or

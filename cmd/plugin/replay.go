@@ -71,8 +71,8 @@ func newDiscard(connect connector) *cobra.Command {
 	}
 	return r.command(connect, &cobra.Command{
 		Use:   "discard NAME --reason TEXT",
-		Short: "Discards FAILED events, so that later events of their keys can be published",
-		Long: `Discards FAILED events, so that later events of their keys can be published.
+		Short: "Discards FAILED events, so that the events that they block can be published",
+		Long: `Discards FAILED events, so that the events that they block can be published.
 
 It first counts the selected events in a dry run, and then asks you to confirm. In a script, add
 --execute to skip the question. With --dry-run, it only counts.

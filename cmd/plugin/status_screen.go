@@ -101,10 +101,8 @@ func blockedLines(f fleetStatus, width int) []string {
 }
 
 func deliveryLine(f fleetStatus) string {
-	line := f.Delivery + ", in any order"
-	if f.Ordering == v1alpha1.OrderingKey {
-		line = f.Delivery + ", in order by key"
-	}
+	orders := map[string]string{v1alpha1.OrderingKey: "in order by key", v1alpha1.OrderingTable: "the whole table in order"}
+	line := f.Delivery + ", " + cmp.Or(orders[f.Ordering], "in any order")
 	if f.Delivery != v1alpha1.DeliveryExactlyOnce {
 		return line
 	}

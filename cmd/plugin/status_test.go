@@ -223,9 +223,14 @@ func TestFleetStates(t *testing.T) {
 		state  fleet.State
 		next   string
 	}{
-		"failed":      {makeFailed, fleet.FailedEvents, "`kubectl relayfleet failed list orders -n shop`"},
-		"suspended":   {func(r *v1alpha1.OutboxRelay) { r.Spec.Suspend = true }, fleet.Suspended, "`kubectl relayfleet resume orders -n shop`"},
-		"manual":      {func(r *v1alpha1.OutboxRelay) { makeBehind(r); r.Spec.Scaling.Mode = "Manual" }, fleet.Behind, "--replicas N"},
+		"failed":    {makeFailed, fleet.FailedEvents, "`kubectl relayfleet failed list orders -n shop`"},
+		"suspended": {func(r *v1alpha1.OutboxRelay) { r.Spec.Suspend = true }, fleet.Suspended, "`kubectl relayfleet resume orders -n shop`"},
+		"manual":    {func(r *v1alpha1.OutboxRelay) { makeBehind(r); r.Spec.Scaling.Mode = "Manual" }, fleet.Behind, "--replicas N"},
+		"table": {func(r *v1alpha1.OutboxRelay) {
+			makeBehind(r)
+			r.Spec.Scaling.Mode, r.Spec.Ordering.Mode = "Manual", "Table"
+		}, fleet.Behind, "Raise batchSize"},
+		"halted":      {set("Publishing", "False", "EventsFailed", "FailedEvents", "True", "EventsFailed"), fleet.Outage, "relayfleet discard"},
 		"outdated":    {func(r *v1alpha1.OutboxRelay) { r.Status.Backlog.SampledAt.Time = time.Now().Add(-time.Hour) }, fleet.Unknown, "operator runs"},
 		"unseen":      {func(r *v1alpha1.OutboxRelay) { r.Generation = 2 }, fleet.Updating, "operator runs"},
 		"unsampled":   {set("BacklogKnown", "Unknown", "WaitingForRelays"), fleet.Unknown, "Wait"},

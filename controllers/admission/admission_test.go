@@ -93,3 +93,22 @@ func TestMistakesAreNamedWithoutValues(t *testing.T) {
 		require.NotContains(t, err.Error(), "made-up-word")
 	}
 }
+
+func TestTableOrderNeedsClaimsByShardInBothVersions(t *testing.T) {
+	beta := changed("v1alpha1", "v1beta1")
+	for file, isByShard := range map[string]bool{
+		fleet:                                    false,
+		beta:                                     true,
+		fleet + "  mapping: {preset: Queue}\n":   true,
+		beta + "  mapping: {preset: Debezium}\n": false,
+		beta + "  mapping: {preset: Debezium, columns: {status: ''}}\n": true,
+		beta + "  mapping: {columns: {key: ''}}\n":                      true,
+	} {
+		_, err := Check(t.Context(), []byte(file+"  ordering: {mode: Table, onFailed: Skip}\n"))
+		if isByShard {
+			require.NoError(t, err, file)
+		} else {
+			require.ErrorContains(t, err, "ordering mode Table needs claims by shard", file)
+		}
+	}
+}

@@ -326,8 +326,19 @@ var Catalog = []Condition{
 			{
 				ReasonTopicUnavailable, "False",
 				"An eligible row has been waiting for 30 s while the partitions in the message do not accept records. " +
-					"With ExactlyOnce, they can [hold back other keys](messages.md#a-partition-or-a-topic-is-out).",
+					"With ExactlyOnce, they can [hold back other keys](messages.md#a-partition-or-a-topic-is-out). " +
+					"With `ordering.mode: Table`, they hold back all events, as does a missing or forbidden topic.",
 				"Give the partitions a leader and enough replicas in sync.",
+			},
+			{
+				ReasonEventsFailed, "False",
+				"With `ordering.mode: Table`, all events wait behind the FAILED row in the message.",
+				"[Replay or discard it](../operations/failed-events.md).",
+			},
+			{
+				ReasonBlockedByRetries, "False",
+				"With `ordering.mode: Table`, all events wait behind a retry, and the oldest is older than the backlog's target.",
+				"[Find the event in the logs](../operations/troubleshooting.md#3-if-the-list-is-empty-look-for-a-retry).",
 			},
 			{
 				ReasonCauseUnknown, "False",
@@ -360,7 +371,8 @@ var Catalog = []Condition{
 	},
 	{
 		Name: v1alpha1.ConditionBacklogWithinTarget, Healthy: "True", Events: true,
-		Summary: "After turning False, this condition recovers when the backlog age has fallen to half of the target.",
+		Summary: "After turning False, this condition recovers when the backlog age has fallen to half of the target. " +
+			"The age ignores events that are blocked by an earlier one.",
 		Reasons: []Reason{
 			{ReasonWithinTarget, "True", "No row has been due for longer than `scaling.targetBacklogAgeSeconds`.", ""},
 			{
@@ -431,7 +443,7 @@ var Catalog = []Condition{
 		Summary: "This condition shows whether the fleet can change its size. " +
 			"`status.scaling.reason` explains [each decision](../guides/scaling.md#reasons).",
 		Reasons: []Reason{
-			{ReasonFollowingBacklog, "True", "The size follows the backlog.", ""},
+			{ReasonFollowingBacklog, "True", "The size follows the backlog, but does not grow with `ordering.mode: Table`.", ""},
 			{ReasonManual, "True", "`spec.replicas` sets the size.", ""},
 			{ReasonSuspended, "False", "`spec.suspend` is true.", ""},
 			{
@@ -518,7 +530,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionKeyOrderKept, Healthy: "True", Events: true, Present: "with `ordering.mode: Key`, the default",
+		Name: v1alpha1.ConditionKeyOrderKept, Healthy: "True", Events: true, Present: "unless `ordering.mode` is None",
 		Summary: "This condition shows whether consumers can rely on receiving each key's events in order.",
 		Reasons: []Reason{
 			{ReasonPartitionsUnchanged, "True", "No partition was added to the topic in the last hour.", ""},

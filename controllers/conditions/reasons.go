@@ -89,8 +89,9 @@ var (
 	ReasonVersionNotPinned = declare("VersionNotPinned")
 )
 
-// These reasons explain a fleet's State, and never appear in a condition.
+// These reasons explain a fleet's State where no condition does.
 const (
+	// ReasonBlockedByRetries is also a reason of Publishing in ordering mode Table.
 	ReasonBlockedByRetries = "BlockedByRetries"
 	// ReasonChangeNotSeen means that the operator has not processed the current spec. Only the kubectl
 	// plugin can report that.

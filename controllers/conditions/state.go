@@ -182,10 +182,10 @@ func IsSampled(status *v1alpha1.OutboxRelayStatus) bool {
 // withBlockedEvents handles events that wait behind an earlier event of their key. It sets the
 // state Blocked on the cause, which is FAILED events or an unavailable topic, or else adds a
 // problem for retries. The last two count only once the oldest unsent row is older than the target
-// age.
+// age. In ordering mode Table, blocked events are an outage, which the condition Publishing shows.
 func withBlockedEvents(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus, problems []Problem) []Problem {
 	b := ptr.Deref(status.Backlog, v1alpha1.BacklogStatus{})
-	if !IsSampled(status) || ptr.Deref(b.Blocked, 0) == 0 {
+	if spec.OrdersTable() || !IsSampled(status) || ptr.Deref(b.Blocked, 0) == 0 {
 		return problems
 	}
 	indexOf := func(reason string) int {

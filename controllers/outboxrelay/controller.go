@@ -205,6 +205,7 @@ func (s *relayScope) result() (reconcile.Result, error) {
 func (r *reconciler) loadState(ctx context.Context, s *relayScope) error {
 	s.policy = policyOf(s.relay.Spec.Scaling, r.poller.MaxSampleAge()).WithOperatorLimit(r.limits.Replicas)
 	s.policy.MaxRate = s.relay.Spec.MaxEventsPerSecond
+	s.policy.OrdersTable = s.relay.Spec.OrdersTable()
 	if s.relay.Spec.ByShard() {
 		s.policy = s.policy.WithShards(settings.Shards)
 	}

@@ -72,7 +72,7 @@ var fleetGauges = append([]fleetGauge{
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Eligible })),
 	gaugeOf("failed_rows", "Rows that are FAILED; counting stops at a cap.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Failed })),
-	gaugeOf("blocked_rows", "Rows that wait for an earlier event of their key; counting stops at a cap.",
+	gaugeOf("blocked_rows", "Rows that wait for an earlier event; counting stops at a cap.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Blocked })),
 	gaugeOf("estimated_rows", "An estimate of eligible plus blocked rows, while counting has stopped at its cap.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.EstimatedRows })),

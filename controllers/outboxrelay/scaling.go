@@ -47,6 +47,9 @@ func (r *reconciler) decideSize(ctx context.Context, s *relayScope) error {
 		s.decision = scaling.Suspend()
 	case spec.Scaling.Effective().Mode == v1alpha1.ScalingManual:
 		s.decision = scaling.DecideManual(state.desired, spec.Replicas, s.decision)
+		if s.policy.OrdersTable {
+			s.decision.Message += "; " + scaling.OneRelayWorks
+		}
 	}
 	s.decision = s.caps(r.limits).Apply(s.decision)
 	if isFirst := state.desired == 0 && s.relay.Status.Scaling == nil; !isFirst && state.desired != s.decision.Desired {

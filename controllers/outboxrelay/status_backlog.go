@@ -38,7 +38,9 @@ func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) 
 		limit = target / 2
 	}
 	aboveTarget := fmt.Sprintf("the backlog age has exceeded the target of %.0f s; this clears when it is down to %g s", target, target/2)
-	switch {
+	switch _, blockage := s.tableBlockage(); {
+	case sample.Backlog.OldestEligibleAgeSeconds <= limit && blockage != "":
+		set(metav1.ConditionTrue, conditions.ReasonWithinTarget, "all events are blocked, which the backlog age ignores: see Publishing")
 	case sample.Backlog.OldestEligibleAgeSeconds <= limit:
 		set(metav1.ConditionTrue, conditions.ReasonWithinTarget, fmt.Sprintf("the backlog age is within the target of %.0f s", target))
 	case s.observation.Throttled():
@@ -134,10 +136,13 @@ func (s *relayScope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionFailedEvents, value, reason, message)
 	}
 	sample, known := s.observation.Newest()
+	halts := sample.Backlog.Failed > 0 && s.relay.Spec.Ordering.OnFailed != string(settings.Skip)
 	switch {
 	case !known:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has sampled the backlog recently")
-	case sample.Backlog.Failed > 0 && sample.Backlog.Blocked > 0 && s.relay.Spec.Ordering.OnFailed != string(settings.Skip):
+	case halts && s.relay.Spec.OrdersTable():
+		set(metav1.ConditionTrue, conditions.ReasonEventsFailed, "some events are FAILED and block all later events: replay or discard them")
+	case halts && sample.Backlog.Blocked > 0:
 		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
 			"some events are FAILED and block later events with the same key: replay or discard them")
 	case sample.Backlog.Failed > 0:
@@ -180,7 +185,7 @@ func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 	if s.relay.Spec.ByShard() { // Claims by shard are not stored in rows, so they cannot be counted.
 		status.Backlog.InFlight, status.Backlog.ExpiredLeases, status.Backlog.ReclaimedPerMinute = nil, nil, nil
 	}
-	if s.relay.Spec.EffectiveOrderingMode() == v1alpha1.OrderingKey {
+	if s.relay.Spec.EffectiveOrderingMode() != v1alpha1.OrderingNone {
 		status.Backlog.Blocked, status.Backlog.BlockedBy = new(b.Blocked), b.BlockedBy
 	}
 	if b.EstimatedRows > 0 {

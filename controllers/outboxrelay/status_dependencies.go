@@ -170,12 +170,15 @@ func (s *relayScope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {
 }
 
 func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
-	set := func(value metav1.ConditionStatus, message string) {
-		s.set(status, v1alpha1.ConditionBrokerReachable, value, conditions.ReasonTopicUnavailable, message)
-	}
 	health, flows := brokerHealth(s.observation), s.trackFlow(status)
 	topic := s.relay.Spec.EffectiveTopic()
 	wrong, unavailable := s.observation.WrongTopics(topic), s.observation.UnavailableTopics(topic)
+	set := func(value metav1.ConditionStatus, message string) {
+		if s.relay.Spec.OrdersTable() { // No other topic or partition continues.
+			message = remedies.TableBlockedByTopics(slices.Concat(unavailable, wrong))
+		}
+		s.set(status, v1alpha1.ConditionBrokerReachable, value, conditions.ReasonTopicUnavailable, message)
+	}
 	switch {
 	case health.code != problem.OK || len(wrong)+len(unavailable) == 0:
 		s.setHealth(status, v1alpha1.ConditionBrokerReachable, health, problem.Broker,

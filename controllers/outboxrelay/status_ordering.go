@@ -42,10 +42,31 @@ func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 	status.Topic.Partitions = &now
 }
 
+// tableBlockage says why all events wait in ordering mode Table, or returns empty strings. The
+// relays' audit and the backlog age cannot tell, because both ignore blocked rows. Retries often
+// succeed soon, so they count only once an event is older than the target.
+func (s *relayScope) tableBlockage() (reason, message string) {
+	sample, known := s.observation.Newest()
+	b, topic := sample.Backlog, s.relay.Spec.EffectiveTopic()
+	if !s.relay.Spec.OrdersTable() || !known || b.Blocked == 0 {
+		return "", ""
+	}
+	switch refusing := slices.Concat(s.observation.UnavailableTopics(topic), s.observation.WrongTopics(topic)); {
+	case len(b.BlockedBy) > 0:
+		return conditions.ReasonEventsFailed, fmt.Sprintf("%s the FAILED row %q: replay or discard it", remedies.AllWait, b.BlockedBy[0])
+	case b.OldestUnsentAgeSeconds <= s.policy.TargetBacklogAge.Seconds():
+		return "", ""
+	case len(refusing) > 0:
+		return conditions.ReasonTopicUnavailable, remedies.TableBlockedByTopics(refusing)
+	default:
+		return conditions.ReasonBlockedByRetries, remedies.AllWait + " one that awaits a retry: the relays' logs name it"
+	}
+}
+
 // setKeyOrderKept reports whether consumers get each key's events in order. They may not if the
 // ordering column does not always increase, or if added partitions have moved keys.
 func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
-	if s.relay.Spec.EffectiveOrderingMode() != v1alpha1.OrderingKey {
+	if s.relay.Spec.EffectiveOrderingMode() == v1alpha1.OrderingNone {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionKeyOrderKept)
 		return
 	}

@@ -20,6 +20,7 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 	}
 	unavailable := s.observation.UnavailableTopics(s.relay.Spec.EffectiveTopic())
 	verdict, isOutdated := s.publishingVerdict()
+	blockedReason, blockage := s.tableBlockage()
 	switch {
 	case s.relay.Spec.Suspend:
 		set(metav1.ConditionUnknown, conditions.ReasonSuspended, "the fleet is suspended")
@@ -33,6 +34,8 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 			message = problem.Publishing.Row(verdict.Code).Message + ": " + s.refusalMessage()
 		}
 		set(metav1.ConditionFalse, reason, message)
+	case blockage != "":
+		set(metav1.ConditionFalse, blockedReason, blockage)
 	case verdict.Code == problem.OK:
 		set(metav1.ConditionTrue, conditions.ReasonProgressing, "the relays report no publishing problems")
 	default:

@@ -75,6 +75,9 @@ func (s *relayScope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionFalse, string(s.decision.Reason), "scaling is paused, because the relays' credentials are missing or refused")
 	default:
 		message := "the number of relays follows the backlog"
+		if s.policy.OrdersTable {
+			message = "no relay is added for a backlog, because " + scaling.OneRelayWorks
+		}
 		if s.relay.Spec.Replicas != nil {
 			message += "; spec.replicas is ignored in mode Auto: remove it, or set scaling.mode to Manual"
 		}

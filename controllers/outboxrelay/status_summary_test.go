@@ -148,3 +148,47 @@ func TestLastingMistakeSetsStalledAndAnOutageDoesNot(t *testing.T) {
 	require.Empty(t, stalledReason(problem.TopicMissing, 3600, time.Second), "the spec may just have been corrected")
 	require.Empty(t, stalledReason(problem.Unreachable, 3600, time.Hour))
 }
+
+func TestTableOrderSaysThatAllEventsWait(t *testing.T) {
+	t.Parallel()
+	statusOf := func(onFailed string, change func(*report.Report)) (v1alpha1.OutboxRelayStatus, []conditions.Problem) {
+		s := runningScope(func(r *report.Report) { r.Publishing.Code = problem.OK; change(r) })
+		s.relay.Spec.Ordering = v1alpha1.Ordering{Mode: v1alpha1.OrderingTable, OnFailed: onFailed}
+		status := s.status(v1alpha1.OutboxRelayStatus{})
+		return status, conditions.Problems(&s.relay.Spec, &status)
+	}
+	retried := func(failed int64, topics ...report.RefusingTopic) func(*report.Report) {
+		return func(r *report.Report) {
+			r.Backlog.Failed, r.Backlog.Blocked, r.Backlog.OldestUnsentAgeSeconds, r.RefusingTopics = failed, 5, 31, topics
+		}
+	}
+	partition := report.RefusingTopic{Name: "orders.events", Code: problem.BrokerFailed, Partitions: []int32{2}}
+	for _, c := range []struct {
+		onFailed, reason, names string
+		change                  func(*report.Report)
+	}{
+		{"", "EventsFailed", `FAILED row "7"`, blocked(1, 5)},
+		{"", "BlockedByRetries", "retry", retried(0)},
+		{"Skip", "BlockedByRetries", "retry", retried(1)},
+		{"", "TopicUnavailable", "partition 2", retried(0, partition)},
+		{"", "TopicUnavailable", "ordres", retried(0, report.RefusingTopic{Name: "ordres", Code: problem.TopicMissing})},
+	} {
+		status, problems := statusOf(c.onFailed, c.change)
+		require.Equal(t, "Outage "+c.reason, headlineOf(status))
+		require.Contains(t, problems[0].Message, "all events wait")
+		require.Contains(t, problems[0].Message, c.names)
+		require.EqualValues(t, 5, *status.Summary.Blocked)
+		require.True(t, meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionPublishing))
+		require.NotNil(t, meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionKeyOrderKept))
+		for _, condition := range status.Conditions {
+			require.NotRegexp(t, "continue|same key|is within the target", condition.Message)
+		}
+	}
+
+	status, _ := statusOf("", blocked(0, 5))
+	require.Equal(t, "Publishing RelaysRunning", headlineOf(status), "a retry within the target")
+	_, problems := statusOf("", blocked(1, 0))
+	require.Contains(t, problems[0].Message, "block all later events")
+	_, problems = statusOf("Skip", blocked(1, 0))
+	require.NotContains(t, problems[0].Message, "block")
+}

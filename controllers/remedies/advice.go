@@ -160,7 +160,8 @@ func mistypedSequenceOrFilter(spec *v1alpha1.OutboxRelaySpec, details []string) 
 		return "claims by shard need a NOT NULL integer column in table " + TableName(spec) +
 			" that increases with every insert: relayfleet schema check says what to change"
 	case IsAboutSequence(spec, details):
-		return "ordering by key needs a NOT NULL integer column in table " + TableName(spec) +
+		return "ordering by " + strings.ToLower(spec.EffectiveOrderingMode()) +
+			" needs a NOT NULL integer column in table " + TableName(spec) +
 			" that is filled by one ascending sequence with CACHE 1 and NO CYCLE: relayfleet schema check says what to change"
 	case slices.Equal(details, []string{"filter"}):
 		return "the column that spec.mapping.filter names in table " + TableName(spec) +

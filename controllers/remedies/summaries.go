@@ -52,10 +52,21 @@ func RefusingTopics(topics []report.RefusingTopic) string {
 		"the relays' logs name every such topic and the broker's error"
 }
 
+// AllWait is followed by the event that blocks a whole table.
+const AllWait = "with ordering mode Table, all events wait behind"
+
+// TableBlockedByTopics names topics or partitions that take no records, in ordering mode Table.
+func TableBlockedByTopics(topics []report.RefusingTopic) string {
+	return topicList(topics) + ": " + AllWait + " the first one that is refused"
+}
+
 // HeldBackByTopics is the message of the condition Publishing while events wait because partitions
 // or topics are unavailable. topics is empty if they have just recovered.
 func HeldBackByTopics(spec *v1alpha1.OutboxRelaySpec, topics []report.RefusingTopic) string {
 	message := problem.Publishing.Row(problem.RowsNotServed).Message + ": " + cmp.Or(topicList(topics), "partitions have refused records")
+	if spec.OrdersTable() {
+		return message + "; " + AllWait + " the first one that is refused"
+	}
 	if spec.Delivery == v1alpha1.DeliveryExactlyOnce {
 		message += "; with ExactlyOnce, a batch whose outcome is unknown also blocks the other keys in its shards"
 	}

@@ -277,7 +277,7 @@ func (in input) explain(v verdict) string {
 	isRequiredMeasured := in.load.known && in.history.PerRelay > 0
 	isFreeToGrow := in.grows() && !in.sample.isLimited()
 	headsForRequired := in.required <= v.recommended || isFreeToGrow
-	if isRequiredMeasured && headsForRequired {
+	if isRequiredMeasured && headsForRequired && !in.policy.OrdersTable {
 		facts += fmt.Sprintf("; this load needs %s", relays(in.required))
 	}
 	return v.message + " (" + facts + ")"

@@ -578,3 +578,26 @@ func TestExtremeAgeDoesNotOverflow(t *testing.T) {
 	s, h = f.atNoon(asNewFleet)
 	require.Equal(t, int32(4), Decide(noon, policy, s, h).Desired)
 }
+
+func TestTableOrderAddsNoRelayAndKeepsSpares(t *testing.T) {
+	t.Parallel()
+	decide := func(f fleet, minimum int32, change func(*Sample, *History)) Decision {
+		p := policy.WithShards(32)
+		p.OrdersTable, p.MinReplicas = true, minimum
+		sample, history := f.atNoon(change)
+		return Decide(noon, p, sample, history)
+	}
+	for _, size := range []int32{1, 2, 10} {
+		f := overloaded
+		f.relays = size
+		d := decide(f, size, nil)
+		require.Equal(t, Decision{size, size, "", KeyParallelism, d.Message}, d)
+		require.Contains(t, d.Message, "raise batchSize, or use mode Key")
+		require.NotContains(t, d.Message, "this load needs")
+	}
+	d := decide(overloaded, 1, func(s *Sample, _ *History) { s.Backlog.Blocked = 9 })
+	require.Equal(t, Decision{2, 2, "", HeadOfLineBlocked, d.Message}, d)
+	require.Contains(t, d.Message, "all events wait")
+	require.EqualValues(t, 3, decide(overloaded, 3, nil).Desired)
+	require.EqualValues(t, 7, decide(oversized, 7, nil).Desired)
+}

@@ -15,6 +15,7 @@ var holdRules = []holdRule{
 	credentialsInvalid,  // more relays would have the same credentials
 	databaseUnavailable, // more relays could not claim either
 	rateLimited,         // more relays would share the same limit
+	tableOrder,          // one relay publishes the whole table
 	relaysNotReady,      // the last scale-up is incomplete
 	databaseSaturated,   // more relays would make it slower
 	scaleUpBlocked,      // the last scale-up was ineffective
@@ -77,6 +78,23 @@ func rateLimited(in input) (verdict, bool) {
 	}
 	return in.hold(RateLimited, "the fleet has reached its rate limit of %d events a second: the size stays %d"+moreWouldNotHelp,
 		in.policy.MaxRate, in.current), applies
+}
+
+// OneRelayWorks explains why more relays do not help a fleet with Policy.OrdersTable.
+const OneRelayWorks = "one relay does all the work in ordering mode Table"
+
+// tableOrder prevents every scale-up in ordering mode Table. It looks at the backlog instead of the
+// required size, which spares would seem to cover.
+func tableOrder(in input) (verdict, bool) {
+	if !in.policy.OrdersTable || !in.hasLoad() || in.shrinks() {
+		return verdict{}, false
+	}
+	if in.sample.Backlog.Blocked > 0 {
+		return in.hold(HeadOfLineBlocked, "all events wait behind one that is FAILED or awaits a retry: "+
+			"the size stays %d"+moreWouldNotHelp, in.current), true
+	}
+	return in.hold(KeyParallelism, "the size stays %d, because %s: raise batchSize, or use mode Key", in.current, OneRelayWorks),
+		in.backlogNeedsMoreRelays()
 }
 
 // relaysNotReady holds a scale-up until all current relays are ready. A scale-down may proceed,

@@ -23,6 +23,8 @@ type Policy struct {
 	MaxConnections int32
 	// Shards is the number of shards that the relays share, or 0 with claims in rows.
 	Shards int32
+	// OrdersTable is set in ordering mode Table, where all relays but one are spares.
+	OrdersTable bool
 	// MaxRate is the rate limit in events per second; 0 is unlimited.
 	MaxRate int32
 	// TargetBacklogAge is the age above which the fleet is too small.

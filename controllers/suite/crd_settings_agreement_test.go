@@ -119,7 +119,7 @@ var choices = []struct {
 		object("column", "listener"),
 	}},
 	{"delivery", []any{"ExactlyOnce", "AtLeastOnce", "AtMostOnce"}},
-	{"ordering.mode", []any{"None", "Key"}},
+	{"ordering.mode", []any{"None", "Key", "Table"}},
 	{"ordering.onFailed", []any{"Halt", "Skip"}},
 	{"priority.enabled", []any{true, false}},
 	{"priority.oldestPercent", []any{int64(1), int64(50)}},

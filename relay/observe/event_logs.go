@@ -25,10 +25,15 @@ type eventLog struct {
 	defaultTopic              string
 	failed, retried, isolated lineLimit
 	omitted                   repeatedLine
+	// retryEffect holds the attributes that say what else a retry delays.
+	retryEffect []any
 }
 
-func logEvents(log *slog.Logger, defaultTopic string) pipeline.Observer {
+func logEvents(log *slog.Logger, defaultTopic string, ordersTable bool) pipeline.Observer {
 	l := &eventLog{log: log, defaultTopic: defaultTopic}
+	if ordersTable {
+		l.retryEffect = []any{"effect", "all later events wait"}
+	}
 	l.omitted.write = func(counts []int) {
 		log.Warn("too many events to log individually, lines omitted", "lines", counts[0], "limitPerMinute", eventLinesPerMinute)
 	}
@@ -94,7 +99,8 @@ func (l *eventLog) settled(n pipeline.Settled) {
 		case s.Action == event.Fail && l.failed.allow():
 			l.about(n.Batch.Events[i]).Error("event marked FAILED", "cause", s.Reason)
 		case s.Action == event.Retry && l.retried.allowFor(lineCause{shortened(n.Batch.Events[i].Topic), s.Reason}, retryLinesPerCause):
-			l.about(n.Batch.Events[i]).Warn("event will be retried", "cause", s.Reason, "delay", s.Delay.Round(time.Millisecond).String())
+			l.about(n.Batch.Events[i]).With(l.retryEffect...).Warn("event will be retried",
+				"cause", s.Reason, "delay", s.Delay.Round(time.Millisecond).String())
 		case s.Action == event.Fail || s.Action == event.Retry:
 			lines++
 		}

@@ -36,7 +36,7 @@ func (l *logText) String() string {
 
 func newEventLog() (*logText, pipeline.Observer) {
 	var text logText
-	return &text, Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+	return &text, Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders", false)
 }
 
 func settledAs(action event.Action, events int) pipeline.Settled {

@@ -20,12 +20,12 @@ import (
 const minLoggedStall = 2 * time.Second
 
 // Logs returns an observer that logs problems and recoveries. It never logs a payload, key or
-// credential.
-func Logs(log *slog.Logger, defaultTopic string) pipeline.Observer {
+// credential. ordersTable says that an event which waits blocks all later ones.
+func Logs(log *slog.Logger, defaultTopic string, ordersTable bool) pipeline.Observer {
 	return pipeline.Observers(
-		logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log),
+		logEachBatch(log), logBatches(log), logEvents(log, defaultTopic, ordersTable), logHealth(log), logBrokerLimits(log, ordersTable),
 		logAudit(log), logRegistry(log), logUnpublished(log), logUnrecorded(log), logRole(log),
-		logExpiredClaims(log), logTakenShards(log), logResumption(log), logBlockedKeys(log),
+		logExpiredClaims(log), logTakenShards(log), logResumption(log), logBlockedKeys(log, ordersTable),
 	)
 }
 
@@ -193,7 +193,7 @@ func logHealth(log *slog.Logger) pipeline.Observer {
 
 // logBrokerLimits logs refusing topics and throttling by the broker. It needs no lock, because it
 // gets its notices from one goroutine.
-func logBrokerLimits(log *slog.Logger) pipeline.Observer {
+func logBrokerLimits(log *slog.Logger, ordersTable bool) pipeline.Observer {
 	var (
 		refusing       map[string]pipeline.RefusingTopic
 		topicLines     lineLimit
@@ -202,7 +202,7 @@ func logBrokerLimits(log *slog.Logger) pipeline.Observer {
 	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {
 		case pipeline.TopicsRefusing:
-			refusing = logRefusals(log, &topicLines, refusing, n.Topics)
+			refusing = logRefusals(log, &topicLines, refusing, n.Topics, ordersTable)
 		case pipeline.Throttled:
 			if time.Since(throttleLogged) >= time.Minute {
 				throttleLogged = time.Now()
@@ -214,13 +214,16 @@ func logBrokerLimits(log *slog.Logger) pipeline.Observer {
 }
 
 func logRefusals(
-	log *slog.Logger, limit *lineLimit, before map[string]pipeline.RefusingTopic, topics []pipeline.RefusingTopic,
+	log *slog.Logger, limit *lineLimit, before map[string]pipeline.RefusingTopic, topics []pipeline.RefusingTopic, ordersTable bool,
 ) map[string]pipeline.RefusingTopic {
 	now := make(map[string]pipeline.RefusingTopic, len(topics))
 	for _, t := range topics {
 		now[t.Topic] = t
 		switch {
 		case reflect.DeepEqual(before[t.Topic], t) || !limit.allow():
+		case ordersTable:
+			log.Warn("topic refuses records, all later events wait",
+				"topic", t.Topic, "partitions", t.Partitions, "code", t.Code, "cause", t.Cause)
 		case t.Partitions != nil:
 			log.Warn("partitions refuse records, other partitions continue",
 				"topic", t.Topic, "partitions", t.Partitions, "code", t.Code, "cause", t.Cause)
@@ -301,7 +304,7 @@ func logTakenShards(log *slog.Logger) pipeline.Observer {
 // logBlockedKeys logs that FAILED rows block other events, which no other line says of rows that a
 // previous publisher has left. It repeats the warning every hour, and waits a minute after a repair
 // before it warns again. It gets its notices from one goroutine.
-func logBlockedKeys(log *slog.Logger) pipeline.Observer {
+func logBlockedKeys(log *slog.Logger, ordersTable bool) pipeline.Observer {
 	isBlocked, quietUntil := false, time.Time{}
 	return func(notice pipeline.Notice) {
 		n, ok := notice.(pipeline.BacklogSampled)
@@ -309,7 +312,12 @@ func logBlockedKeys(log *slog.Logger) pipeline.Observer {
 		case !ok:
 		case len(b.BlockedBy) > 0 && !time.Now().Before(quietUntil):
 			isBlocked, quietUntil = true, time.Now().Add(time.Hour)
-			log.Warn("keys are blocked by FAILED events", "blockedEvents", b.Blocked, "failed", b.Failed, "id", shortened(b.BlockedBy[0]),
+			blocked := log.With("blockedEvents", b.Blocked, "failed", b.Failed, "id", shortened(b.BlockedBy[0]))
+			if ordersTable {
+				blocked.Error("all events wait behind a FAILED event", "remedy", "replay or discard it")
+				return
+			}
+			blocked.Warn("keys are blocked by FAILED events",
 				"remedy", "find them with `relayfleet failed list`, then replay or discard them")
 		case isBlocked && b.Failed == 0, isBlocked && b.Blocked == 0 && b.ActiveKeys != nil: // It is nil if counting timed out.
 			isBlocked, quietUntil = false, time.Now().Add(time.Minute)

@@ -32,7 +32,7 @@ func TestFindingIsLoggedOnce(t *testing.T) {
 
 func TestRecoveryIsLoggedOnlyAfterFailure(t *testing.T) {
 	var text bytes.Buffer
-	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders", false)
 	observe(pipeline.BreakerTripped{Dependency: pipeline.Broker})
 	observe(pipeline.BreakerReset{Dependency: pipeline.Database})
 	require.Contains(t, text.String(), `"dependency ready" dependency=database`)
@@ -106,7 +106,7 @@ func TestExpiredClaimsAreLoggedAtOnceAndThenSummedUp(t *testing.T) {
 
 func TestShardsAreLoggedOnlyWhenTheRelayGainsSome(t *testing.T) {
 	var text bytes.Buffer
-	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders", false)
 	for _, owned := range []int{0, 16, 16, 11, 11, 32, 32} {
 		observe(pipeline.ShardsCounted{Owned: owned})
 	}
@@ -119,7 +119,7 @@ func TestResumptionIsLoggedOnlyAfterAPublishedEvent(t *testing.T) {
 	passed := pipeline.Audited{Publishing: report.Publishing{Code: problem.OK}, WasNotPublishing: true}
 	sent, retried := pipeline.Settled{Rows: event.RowCounts{Sent: 1}}, pipeline.Settled{Rows: event.RowCounts{Retried: 1}}
 	var text bytes.Buffer
-	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders", false)
 	linesAfter := func(notices ...pipeline.Notice) int {
 		text.Reset()
 		for _, notice := range notices {
@@ -137,7 +137,7 @@ func TestResumptionIsLoggedOnlyAfterAPublishedEvent(t *testing.T) {
 func TestBlockedKeysAreLoggedOnceAnHour(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var text bytes.Buffer
-		observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+		observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders", false)
 		sampleFor90Minutes := func(b event.Backlog) {
 			for range 90 {
 				observe(pipeline.BacklogSampled{Backlog: b})
@@ -151,4 +151,18 @@ func TestBlockedKeysAreLoggedOnceAnHour(t *testing.T) {
 		require.Equal(t, 2, strings.Count(text.String(), "keys are blocked"))
 		require.Equal(t, 1, strings.Count(text.String(), "no more events wait"))
 	})
+}
+
+func TestTableOrderLogsThatAllEventsWait(t *testing.T) {
+	var text bytes.Buffer
+	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders", true)
+	observe(pipeline.BacklogSampled{Backlog: event.Backlog{Failed: 1, Blocked: 3, BlockedBy: []string{"7"}}})
+	observe(pipeline.TopicsRefusing{Topics: []pipeline.RefusingTopic{{Topic: "orders", Partitions: []int32{2}}}})
+	observe(pipeline.Settled{
+		Batch: event.Batch{Events: []event.Event{{Row: "8"}}}, Settlements: []event.Settlement{{Action: event.Retry}},
+		Rows: event.RowCounts{Retried: 1},
+	})
+	require.Regexp(t, `all events wait behind a FAILED event.* id=7`, text.String())
+	require.Contains(t, text.String(), `all later events wait" topic=orders partitions=[2]`)
+	require.Regexp(t, `event will be retried.* id=8 .*all later events wait`, text.String())
 }

@@ -427,8 +427,9 @@ var (
 		Dependency: Registry, Recovery: Outage,
 		Message: "some rows need a subject that is missing, forbidden or unusable: those events wait and others continue; " +
 			"you can find the subject in the relays' logs and in the last error of those rows",
-		Meaning: "Some rows need a subject that is missing, is forbidden or cannot be compiled. Other events are still published.",
-		Action:  "Find the subject in the relays' log, and register it or grant access to it. If it is a mistake, correct the rows.",
+		Meaning: "Some rows need a subject that is missing, is forbidden or cannot be compiled. " +
+			"Other events are still published, unless ordering makes them wait.",
+		Action: "Find the subject in the relays' log, and register it or grant access to it. If it is a mistake, correct the rows.",
 	})
 )
 

@@ -120,3 +120,13 @@ func TestExactlyOnceIsRefusedInRows(t *testing.T) {
 	require.ErrorContains(t, err, "delivery: ExactlyOnce needs claims by shard")
 	require.ErrorContains(t, err, "such as preset Queue")
 }
+
+func TestTableOrderNeedsClaimsByShardButNoKey(t *testing.T) {
+	const table = "ordering: {mode: Table}"
+	s, err := Parse([]byte(queueWith("columns: {key: ''}") + table))
+	require.NoError(t, err)
+	require.Equal(t, Ordering{Mode: OrderTable, OnFailed: Halt}, s.Ordering)
+
+	_, err = Parse([]byte(strings.Replace(queueWith("columns: {}"), "Queue", "Relayfleet", 1) + table))
+	require.ErrorContains(t, err, "ordering.mode: Table needs claims by shard, because")
+}

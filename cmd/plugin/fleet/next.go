@@ -132,6 +132,8 @@ func catchUpStep(relay *v1alpha1.OutboxRelay) string {
 		limit = status.LimitedBy
 	}
 	switch {
+	case relay.Spec.OrdersTable():
+		return "More relays would not help, because " + scaling.OneRelayWorks + ". Raise batchSize, or use mode Key."
 	case relay.Spec.Scaling.Mode == v1alpha1.ScalingManual:
 		return "A fleet in mode Manual does not grow by itself. Add relays with " + command("scale", relay, " --replicas N") + "."
 	case limit == string(scaling.LimitMax):

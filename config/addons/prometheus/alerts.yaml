@@ -34,7 +34,7 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: '{{ $labels.namespace }}/{{ $labels.name }}: {{ $value }} events are blocked by an earlier event of their key'
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: {{ $value }} events are blocked by an earlier event'
         description: >-
           {{ $own := printf "{name=%q, exported_namespace=%q}" $labels.name $labels.namespace -}}
           {{ $plain := printf "{name=%q, exported_namespace='', namespace=%q}" $labels.name $labels.namespace -}}
@@ -42,6 +42,7 @@ spec:
           {{ with query (printf "max(relayfleet_fleet_oldest_unsent_age_seconds%s or relayfleet_fleet_oldest_unsent_age_seconds%s)" $own $plain) }}{{ . | first | value | humanizeDuration }}{{ end }} old.
           {{- with query (printf "group by (id) (relayfleet_fleet_blocked_by%s or relayfleet_fleet_blocked_by%s)" $own $plain) }}
           They wait behind the FAILED rows{{ range sortByLabel "id" . }} {{ .Labels.id }}{{ end }}.{{ end }}
+          With ordering mode Table, all events wait.
           Counting stops at 10,000.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleeteventsblocked
     - alert: RelayfleetEventsInDoubt
@@ -138,7 +139,7 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: rows name the topic {{ $labels.topic }}, which is missing or forbidden'
-        description: These rows are retried. With ordering by key they block later events of their keys.
+        description: These rows are retried. With ordering by key they block later events of their keys, and with mode Table all later events.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetwrongtopic
     - alert: RelayfleetSchemaRegistryUnreachable
       expr: |-
@@ -165,7 +166,12 @@ spec:
         severity: critical
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: publishing has stopped'
-        description: 'Nothing is lost: events wait in the outbox. The condition Publishing has the best known cause.'
+        description: >-
+          {{ $own := printf "{name=%q, exported_namespace=%q}" $labels.name $labels.namespace -}}
+          {{ $plain := printf "{name=%q, exported_namespace='', namespace=%q}" $labels.name $labels.namespace -}}
+          Nothing is lost: events wait in the outbox. The condition Publishing has the best known cause.
+          {{- with query (printf "group by (id) (relayfleet_fleet_blocked_by%s or relayfleet_fleet_blocked_by%s)" $own $plain) }}
+          With ordering mode Table, all events wait behind the FAILED rows{{ range sortByLabel "id" . }} {{ .Labels.id }}{{ end }}.{{ end }}
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetnotpublishing
     - alert: RelayfleetNotReady
       expr: |-

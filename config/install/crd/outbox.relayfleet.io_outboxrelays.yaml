@@ -41,7 +41,7 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
-    - description: rows that wait for an earlier event of their key
+    - description: rows that wait for an earlier event
       jsonPath: .status.summary.blocked
       name: Blocked
       type: integer
@@ -50,7 +50,7 @@ spec:
       jsonPath: .status.summary.oldestUnsentSeconds
       name: Oldest
       type: integer
-    - description: Key if the events of a key are published in order
+    - description: the ordering mode
       jsonPath: .status.summary.ordering
       name: Ordering
       type: string
@@ -1624,6 +1624,7 @@ spec:
                     enum:
                     - None
                     - Key
+                    - Table
                     type: string
                   onFailed:
                     enum:
@@ -2869,6 +2870,11 @@ spec:
               rule: self.?provision.?table.?existingRows.orValue('Publish') != 'Skip'
                 || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
+            - message: 'ordering mode Table needs claims by shard, because one relay
+                must own all rows: use preset Queue'
+              rule: self.?ordering.?mode.orValue('') != 'Table' || self.?mapping.?preset.orValue('')
+                == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                == 0
           status:
             default:
               observedGeneration: -1
@@ -3242,7 +3248,7 @@ spec:
     - jsonPath: .status.summary.reason
       name: Reason
       type: string
-    - description: rows that wait for an earlier event of their key
+    - description: rows that wait for an earlier event
       jsonPath: .status.summary.blocked
       name: Blocked
       type: integer
@@ -3251,7 +3257,7 @@ spec:
       jsonPath: .status.summary.oldestUnsentSeconds
       name: Oldest
       type: integer
-    - description: Key if the events of a key are published in order
+    - description: the ordering mode
       jsonPath: .status.summary.ordering
       name: Ordering
       type: string
@@ -3835,9 +3841,10 @@ spec:
                         type: object
                       mode:
                         description: 'mode is VerifyFull (verify certificate and host
-                          name), VerifyCA (verify the certificate only), Require (encrypt
-                          without verification) or Disable (no encryption). A stricter
-                          sslmode in the URI takes precedence. Default: VerifyFull.'
+                          name), VerifyCA (skip the host name if caFrom has your own
+                          CA), Require (encrypt without verification) or Disable (no
+                          encryption). A stricter sslmode in the URI takes precedence.
+                          Default: VerifyFull.'
                         enum:
                         - VerifyFull
                         - VerifyCA
@@ -4741,8 +4748,9 @@ spec:
                         type: object
                       mode:
                         description: 'mode is VerifyFull (verify certificate and host
-                          name), VerifyCA (verify the certificate only) or Require
-                          (encrypt without verification). Default: VerifyFull.'
+                          name), VerifyCA (skip the host name if caFrom has your own
+                          CA) or Require (encrypt without verification). Default:
+                          VerifyFull.'
                         enum:
                         - VerifyFull
                         - VerifyCA
@@ -5263,20 +5271,22 @@ spec:
                   Default: by key; any order with claims in rows.'
                 properties:
                   mode:
-                    description: 'mode is None (any order) or Key (an event is never
-                      published before an earlier one with the same key). Key requires
-                      a key column. Default: Key with claims by shard and a key column,
-                      otherwise None.'
+                    description: 'mode is None (any order), Key (an event is never
+                      published before an earlier one with the same key) or Table
+                      (nor before any earlier one in its partition). Key requires
+                      a key column, and Table requires claims by shard. Default: Key
+                      with claims by shard and a key column, otherwise None.'
                     enum:
                     - None
                     - Key
+                    - Table
                     type: string
                   onFailed:
-                    description: 'onFailed decides what a FAILED event does to later
-                      events with the same key. Halt blocks them, and Skip publishes
-                      them once the failure is recorded. In a table without a FAILED
-                      status, the event is retried and always blocks them. Requires
-                      mode Key. Default: Halt.'
+                    description: 'onFailed decides what a FAILED event does to the
+                      events that are ordered after it. Halt blocks them, and Skip
+                      publishes them once the failure is recorded. In a table without
+                      a FAILED status, the event is retried and always blocks them.
+                      Requires mode Key or Table. Default: Halt.'
                     enum:
                     - Halt
                     - Skip
@@ -6862,6 +6872,11 @@ spec:
               rule: self.?provision.?table.?existingRows.orValue('Publish') != 'Skip'
                 || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
+            - message: 'ordering mode Table needs claims by shard, because one relay
+                must own all rows: use preset Queue'
+              rule: self.?ordering.?mode.orValue('') != 'Table' || self.?mapping.?preset.orValue('')
+                == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                == 0
           status:
             default:
               observedGeneration: -1
@@ -6883,8 +6898,8 @@ spec:
                     type: integer
                   blocked:
                     description: blocked is the number of rows, up to countLimit,
-                      that wait behind a FAILED or retrying event with the same key.
-                      They are not eligible. Absent unless the ordering mode is Key.
+                      that wait behind a FAILED or retrying event. Absent in ordering
+                      mode None.
                     format: int64
                     type: integer
                   blockedBy:
@@ -6904,9 +6919,8 @@ spec:
                     type: integer
                   eligible:
                     description: eligible is the number of claimable rows, up to countLimit.
-                      In ordering mode Key it excludes rows blocked by an earlier
-                      event of their key. With claims by shard it includes the events
-                      in flight.
+                      It excludes rows blocked by an earlier event. With claims by
+                      shard it includes the events in flight.
                     format: int64
                     type: integer
                   estimatedRows:
@@ -7362,8 +7376,8 @@ spec:
                     format: int64
                     type: integer
                   ordering:
-                    description: 'ordering is the ordering mode in effect: Key, or
-                      None if events may overtake each other.'
+                    description: 'ordering is the ordering mode in effect: Key, Table
+                      or None.'
                     maxLength: 64
                     type: string
                   reason:

@@ -16,7 +16,7 @@
     relayfleet_fleet_oldest_unsent_age_seconds{namespace="shop", name="orders"} 0x9 0+60x100
     relayfleet_fleet_blocked_by{namespace="shop", name="orders", id="4711"} _x10 1x100
   fires: 17
-  describes: The oldest unsent event is 7m 0s old. They wait behind the FAILED rows 4711.
+  describes: The oldest unsent event is 7m 0s old. They wait behind the FAILED rows 4711. With ordering mode Table, all events wait.
   for: {namespace: shop, name: orders}
   # Retries that soon succeed, and an event that is scheduled for later.
   quiet: |
@@ -114,6 +114,17 @@
   fires: 15
   for: {namespace: shop, name: orders}
   quiet: relayfleet_fleet_publishing{namespace="shop", name="orders"} 1x9 0x3 1x100
+
+- alert: RelayfleetNotPublishing
+  # A FAILED event halts a fleet with ordering mode Table.
+  series: |
+    relayfleet_fleet_publishing{namespace="shop", name="orders"} 1x9 0x100
+    relayfleet_fleet_blocked_by{namespace="shop", name="orders", id="4711"} _x10 1x100
+    relayfleet_fleet_blocked_by{namespace="shop", name="letters", id="12"} 1x110
+  fires: 15
+  describes: cause. With ordering mode Table, all events wait behind the FAILED rows 4711.
+  for: {namespace: shop, name: orders}
+  quiet: relayfleet_fleet_blocked_by{namespace="shop", name="letters", id="12"} 1x110
 
 - alert: RelayfleetNotReady
   series: |

@@ -13,7 +13,7 @@ const (
 	whyDue      = "When a refused event is tried again."
 	whyError    = "Why an event was refused."
 	whyCreated  = "When the row was inserted."
-	whyFailed   = "When an event was given up. A FAILED event blocks the later ones of its key."
+	whyFailed   = "When an event was given up. With ordering, a FAILED event blocks later ones."
 )
 
 // guessClaims chooses the way of claiming, and maps the columns that relays write.

@@ -291,3 +291,22 @@ func TestSpecKeepsRowsThatTheUserKeepsAndHintsAtRouting(t *testing.T) {
 	assert.NotContains(t, spec, "Delete")
 	assert.Contains(t, spec, "If channel holds each row's own topic")
 }
+
+func TestTableOrderIsRaisedAndNeverDropped(t *testing.T) {
+	present := settings.Ordering{Mode: settings.OrderTable, OnFailed: settings.Skip}
+	s, err := Guess(table("id int!, payload text, retries int", "1|x|0"), "orders")
+	require.NoError(t, err)
+	assert.Contains(t, s.WithOrdering(settings.Ordering{}).YAML(Output{}), "# Do consumers rely on the order of different keys")
+	kept, err := parse(string(s.WithOrdering(present).Assumed()))
+	require.NoError(t, err)
+	assert.Equal(t, present, kept.Ordering)
+
+	s, err = Guess(table("id int!, payload text, key text, status text!", "1|x|a|SENT", "2|x|a|PENDING"), "orders")
+	require.NoError(t, err)
+	s = s.WithOrdering(present)
+	assert.Contains(t, s.Spec(settings.Settings{}, Output{}), "ANSWER spec.ordering.mode: Table needs claims by shard")
+	_, err = parse(s.YAML(Output{}))
+	require.ErrorContains(t, err, "Table needs claims by shard")
+	_, err = parse(string(s.Assumed()))
+	require.NoError(t, err)
+}

@@ -35,7 +35,7 @@ func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) 
 		g.add(Entry{
 			Key: "mapping.columns.key", Value: "[" + columnList(references) + `, ""]`, Kind: Question, assumed: scalar(references[0].Name),
 			Why: "Which column is the record's key, which chooses the partition? Replace the list by one of its items. " +
-				`With "", records have no key, so also remove any ordering.mode.`,
+				`With "", records have no key, so also remove any ordering.mode Key.`,
 		})
 	default:
 		g.add(columnEntry("key", "", "No column looks like a key, so records have none and are not ordered."))

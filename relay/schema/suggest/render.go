@@ -38,7 +38,7 @@ const PreviewAssumesPublish = "schema apply needs --existing-rows publish, which
 var keyOrder = strings.Fields(`topic template preset id eventID partitionKey sequence
 	mapping.columns.topic key payload mapping.columns.headers
 	contentType createdAt status sentAt attempts nextAttemptAt failedAt lastError leaseUntil claimToken generation
-	statuses headers filter contextColumn mode policy sentSeconds`)
+	statuses headers filter contextColumn mode onFailed policy sentSeconds`)
 
 func position(e Entry) int {
 	if i := slices.Index(keyOrder, e.Key); i >= 0 {

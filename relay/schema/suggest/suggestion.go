@@ -73,6 +73,27 @@ func (s Suggestion) KeepingAtLeast(present settings.Retention) Suggestion {
 	return s
 }
 
+// WithOrdering returns the suggestion with the user's ordering, if its mode is Table. Otherwise it
+// adds a note about that mode, because a table does not show whether consumers need it.
+func (s Suggestion) WithOrdering(present settings.Ordering) Suggestion {
+	if present.Mode != settings.OrderTable {
+		s.Notes = append(slices.Clip(s.Notes), "Do consumers rely on the order of different keys, as Debezium or a single poller keeps it? "+
+			"Relays keep it only with ordering.mode Table, which needs claims by shard: see docs/guides/ordering.md.")
+		return s
+	}
+	mode := Entry{Key: "ordering.mode", Value: string(present.Mode), Why: "The whole table stays in order, as at present."}
+	s.Entries = where(s.Entries, func(e Entry) bool { return e.Key != mode.Key })
+	if !s.ByShard {
+		mode.Kind, mode.assumed = Question, string(settings.OrderNone)
+		mode.Why = "Table needs claims by shard, but this mapping has a status. " +
+			"Write Key or None if consumers can do without the order of different keys, or else use a table without a status."
+	} else if present.OnFailed == settings.Skip {
+		s.Entries = append(s.Entries, Entry{Key: "ordering.onFailed", Value: string(settings.Skip), Why: "As at present."})
+	}
+	s.Entries = append(s.Entries, mode)
+	return s
+}
+
 // Comment returns the entry's YAML comment: Why, prefixed with ANSWER or RUN FIRST if the user must
 // act.
 func (e Entry) Comment() string {

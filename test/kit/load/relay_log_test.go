@@ -27,7 +27,7 @@ func (j *relayLog) events() pipeline.Observer {
 			a.Value = slog.TimeValue(j.at)
 		}
 		return a
-	}})), "orders")
+	}})), "orders", false)
 }
 
 func (j *relayLog) readLog() (string, error) { return "no JSON\n" + j.String(), nil }

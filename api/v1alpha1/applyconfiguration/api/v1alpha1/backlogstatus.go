@@ -17,9 +17,8 @@ type BacklogStatusApplyConfiguration struct {
 	// oldestUnsentAgeSeconds is the age of the oldest row that is neither SENT nor FAILED,
 	// including the blocked rows and delayed retries that the backlog age leaves out.
 	OldestUnsentAgeSeconds *int64 `json:"oldestUnsentAgeSeconds,omitempty"`
-	// eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
-	// excludes rows blocked by an earlier event of their key. With claims by shard it
-	// includes the events in flight.
+	// eligible is the number of claimable rows, up to countLimit. It excludes rows blocked by
+	// an earlier event. With claims by shard it includes the events in flight.
 	Eligible *int64 `json:"eligible,omitempty"`
 	// inFlight is the number of claimed rows, up to countLimit. Absent with claims by
 	// shard.
@@ -30,7 +29,7 @@ type BacklogStatusApplyConfiguration struct {
 	// failed is the number of FAILED rows, up to countLimit.
 	Failed *int64 `json:"failed,omitempty"`
 	// blocked is the number of rows, up to countLimit, that wait behind a FAILED or retrying
-	// event with the same key. They are not eligible. Absent unless the ordering mode is Key.
+	// event. Absent in ordering mode None.
 	Blocked *int64 `json:"blocked,omitempty"`
 	// blockedBy lists the primary keys of up to ten FAILED rows that block others. While
 	// blocked is below countLimit, those that block the most come first.

@@ -7,13 +7,15 @@ package v1alpha1
 //
 // Ordering configures the order of publication.
 type OrderingApplyConfiguration struct {
-	// mode is None (any order) or Key (an event is never published before an earlier one with
-	// the same key). Key requires a key column. Default: Key with claims by shard and a key
+	// mode is None (any order), Key (an event is never published before an earlier one with
+	// the same key) or Table (nor before any earlier one in its partition). Key requires a key
+	// column, and Table requires claims by shard. Default: Key with claims by shard and a key
 	// column, otherwise None.
 	Mode *string `json:"mode,omitempty"`
-	// onFailed decides what a FAILED event does to later events with the same key. Halt blocks
-	// them, and Skip publishes them once the failure is recorded. In a table without a FAILED
-	// status, the event is retried and always blocks them. Requires mode Key. Default: Halt.
+	// onFailed decides what a FAILED event does to the events that are ordered after it. Halt
+	// blocks them, and Skip publishes them once the failure is recorded. In a table without a
+	// FAILED status, the event is retried and always blocks them. Requires mode Key or Table.
+	// Default: Halt.
 	OnFailed *string `json:"onFailed,omitempty"`
 }
 

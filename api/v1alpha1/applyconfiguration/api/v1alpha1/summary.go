@@ -13,8 +13,7 @@ type SummaryApplyConfiguration struct {
 	// reason is the condition reason that best explains the state, such as DatabaseUnreachable,
 	// BrokerUnreachable or CatchingUp.
 	Reason *string `json:"reason,omitempty"`
-	// ordering is the ordering mode in effect: Key, or None if events may overtake each
-	// other.
+	// ordering is the ordering mode in effect: Key, Table or None.
 	Ordering *string `json:"ordering,omitempty"`
 	// lagSeconds is the backlog age, shown as LAG. It moves in steps: when the age doubles or halves,
 	// or else every ten minutes. The metric relayfleet_fleet_backlog_age_seconds has the exact age.

@@ -94,7 +94,7 @@ const Identity = ({ fleet }) => (
     <Facts facts={{
       Table: fleet.table, Database: fleet.database, Topic: fleet.topic, Delivery: fleet.delivery,
       ...(fleet.delivery === "ExactlyOnce" && { "Events in doubt": <span class={fleet.eventsInDoubt ? "over" : ""}>{count(fleet.eventsInDoubt)}</span> }),
-      Ordering: fleet.ordering === "Key" ? "by key" : "any order", Version: fleet.version ?? UNKNOWN,
+      Ordering: { Key: "by key", Table: "whole table" }[fleet.ordering] ?? "any order", Version: fleet.version ?? UNKNOWN,
     }} />
   </Card>
 );

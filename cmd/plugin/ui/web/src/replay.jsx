@@ -70,7 +70,7 @@ export function ReplayDialog({ session, fleet, pattern, id, discard, replays, on
   const selection = (
     <p>
       {id ? <>Selects event <code>{id}</code></> : pattern ? <>Selects the events whose error is like <code>{pattern}</code></> : "Selects all FAILED events."}
-      {discard && <small>A discarded event is never published, and the later events of its key follow. It is kept in the table relayfleet_replay.</small>}
+      {discard && <small>A discarded event is never published, and the events that it blocks follow. It is kept in the table relayfleet_replay.</small>}
     </p>
   );
   if (!dryRun.name) {
