@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"runtime/debug"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,22 +18,28 @@ import (
 // partition and their rows are held at once.
 const maxCompareLimit = 10_000
 
+// compareMemory is the garbage collector's target, since the command may share a relay's container.
+const compareMemory = 140 << 20
+
+// enoughKeys is the number of keys from which no partitioner fits by chance.
+const enoughKeys = 20
+
 func newCompare() *cobra.Command {
 	source := settingsFlags{publishes: true}
 	var options compare.Options
-	var output string
+	var output, manifest string
 	c := &cobra.Command{
 		Use:   "compare --config FILE",
 		Short: "Compares a topic's newest records with what relays would send",
 		Long: `Compares a topic's newest records with what relays would send.
 
 Run this before relays replace another publisher, such as Debezium. It finds the row behind each
-record, encodes it as a relay would, and shows the differences. If another encoding would match, it
-tells you which. It also says which kafka.partitioner leaves the keys in their partitions, even if
-the records have no id or their rows are gone.
+record by its id header or its content, encodes it as a relay would, and shows the differences. If
+another encoding would match, it tells you which. It also says which kafka.partitioner leaves the
+keys in their partitions, even if the rows are gone.
 
-It changes nothing and joins no consumer group. The exit status is 1 if a record differs, if another
-partitioner is needed, or if no record could be compared with its row.`,
+It changes nothing and joins no consumer group. The exit status is 1 if a record differs or is
+missing, if another partitioner is needed, or if no record could be compared with its row.`,
 		Example: `  relayfleet compare --config relay.yaml --uri-file owner-uri`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -42,6 +49,14 @@ partitioner is needed, or if no record could be compared with its row.`,
 			if options.Limit < 1 || options.Limit > maxCompareLimit {
 				return fmt.Errorf("--limit must be between 1 and %d", maxCompareLimit)
 			}
+			if c.Flags().Changed("manifest") {
+				text, err := readText(manifest, c.InOrStdin())
+				if err != nil {
+					return fmt.Errorf("--manifest: %w (in a pod, use kubectl exec -i and --manifest - < FILE)", err)
+				}
+				source.manifest = text
+			}
+			debug.SetMemoryLimit(min(compareMemory, debug.SetMemoryLimit(-1)))
 			s, err := source.load()
 			if err != nil {
 				return err
@@ -56,6 +71,8 @@ partitioner is needed, or if no record could be compared with its row.`,
 	source.add(c)
 	c.Flags().StringVar(&source.uriFile, "uri-file", "",
 		"a file with the connection URI of a role that may read the table, instead of --database-url")
+	c.Flags().StringVar(&manifest, "manifest", "",
+		"a file with an OutboxRelay that replaces all settings but the connections, or - for standard input")
 	c.Flags().StringSliceVar(&options.Topics, "for-topic", nil,
 		"the topics to read (default: every topic that the settings or the rows name)")
 	c.Flags().IntVar(&options.Limit, "limit", 100, "the number of newest records to read from each partition")
@@ -78,10 +95,25 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 		if t.Partitioning != nil {
 			line("  partitioner: %s", summarizePartitioning(t.Partitioning))
 		}
+		if len(t.AddedHeaders) > 0 {
+			line("  relays would add the headers %s", strings.Join(t.AddedHeaders, ", "))
+		}
+		if t.MayBeCompacted {
+			line("  the topic may be compacted, so check for yourself that the publisher uses no other topic")
+		}
+		if t.Sample != nil {
+			line("  no record matches a row, so judge for yourself whether these two events have the same form:")
+			line("    in topic:    %s", t.Sample.InTopic)
+			line("    from relay:  %s", t.Sample.FromRelay)
+		}
 		for _, d := range t.Differences {
 			line("  %s differs in %d: %s", strings.TrimSpace(string(d.Part)+" "+d.Header), d.Records, d.Detail)
 			if d.WouldMatch != "" {
 				line("    would match: %s", d.WouldMatch)
+			}
+			if d.Example.Offset < 0 {
+				line("    example:     id %s", d.Example.ID)
+				continue
 			}
 			line("    example:     id %s, partition %d, offset %d", d.Example.ID, d.Example.Partition, d.Example.Offset)
 			if d.Part != compare.PartEvent {
@@ -104,10 +136,12 @@ func summarizePartitioning(p *compare.Partitioning) string {
 	}
 	var verdict string
 	switch fitting := p.Fitting(); {
+	case p.KeysDiffer:
+		return "unknown, because relays would not send the same keys"
 	case len(fitting) == 0:
 		verdict = "none fits all keys, so some would move"
-	case len(fitting) > 1:
-		verdict = "too few keys to tell which one fits"
+	case len(fitting) > 1 || p.Keys < enoughKeys:
+		verdict = "too few keys to be sure"
 	case p.WouldMatch != "":
 		verdict = fmt.Sprintf("%s fits, but relays would use %s", fitting[0], p.Configured)
 	default:
@@ -128,6 +162,9 @@ func summarizeTopic(t compare.Topic) string {
 	}
 	if t.SameDocument > 0 {
 		summary += fmt.Sprintf(", %d of them only in how the same JSON document is written", t.SameDocument)
+	}
+	if t.ByContent > 0 {
+		summary += fmt.Sprintf("; %d matched by content", t.ByContent)
 	}
 	if t.WithoutRow > 0 {
 		summary += fmt.Sprintf("; %d without a row", t.WithoutRow)

@@ -23,6 +23,8 @@ type settingsFlags struct {
 	asOwner bool
 
 	config, databaseURL, uriFile, table, brokers, topic, delivery string
+	// manifest is the content of the file in --manifest.
+	manifest []byte
 
 	command *cobra.Command
 	// withVariable lists the flags that an environment variable can set.
@@ -134,6 +136,7 @@ func (f *settingsFlags) overrides() (settings.Overrides, error) {
 		Brokers:      parseBrokers(f.brokers),
 		DatabaseOnly: !f.publishes || f.hasOwnTopic,
 		Delivery:     settings.Delivery(f.delivery),
+		Manifest:     f.manifest,
 	}
 	for _, name := range []string{"config", "uri-file", "table", "brokers", "topic", "delivery"} {
 		if flag := f.command.Flag(name); flag != nil && isMisplacedURI(flag.Value.String()) {
@@ -161,7 +164,7 @@ func (f *settingsFlags) checkRequired() error {
 	need(f.asOwner && f.databaseURL+f.uriFile == "", "database-url", "--uri-file: the login of the table's owner")
 	need(!f.asOwner && f.config+f.databaseURL == "", "database-url", file)
 	need(f.publishes && f.config+f.brokers == "", "brokers", file)
-	usesFleetTopic := f.publishes && !f.hasOwnTopic
+	usesFleetTopic := f.publishes && !f.hasOwnTopic && f.manifest == nil
 	need(usesFleetTopic && f.config == "" && f.topic == "", "topic", file)
 	return errors.Join(missing...)
 }

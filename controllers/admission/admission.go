@@ -25,8 +25,8 @@ func Check(ctx context.Context, file []byte) (valid []string, err error) {
 		return nil, err
 	}
 	var problems []error
-	for _, d := range split(file) {
-		names, err := d.check(ctx, kinds)
+	for _, d := range settings.SplitDocuments(file) {
+		names, err := document(d).check(ctx, kinds)
 		valid, problems = append(valid, names...), append(problems, err)
 	}
 	err = errors.Join(problems...)
@@ -39,13 +39,13 @@ func Check(ctx context.Context, file []byte) (valid []string, err error) {
 func (d document) check(ctx context.Context, kinds []kind) (valid []string, err error) {
 	objects, err := d.objects()
 	if err != nil {
-		return nil, cmp.Or(settings.CheckSpaces(d.text), fmt.Errorf("the document at line %d: %w", d.line, err))
+		return nil, cmp.Or(settings.CheckSpaces(d.Text), fmt.Errorf("the document at line %d: %w", d.Line, err))
 	}
 	objects = slices.DeleteFunc(objects, isOfAnotherKind)
 	if len(objects) == 0 {
 		return nil, nil
 	}
-	if err := settings.CheckSpaces(d.text); err != nil {
+	if err := settings.CheckSpaces(d.Text); err != nil {
 		return nil, err // Bad white space would cause misleading follow-up errors.
 	}
 	duplicates := d.duplicateKeys()
@@ -75,7 +75,7 @@ func isOfAnotherKind(content map[string]any) bool {
 
 func (d document) describe(object *unstructured.Unstructured) string {
 	if object.GetKind() == "" || object.GetName() == "" {
-		return fmt.Sprintf("the document at line %d", d.line)
+		return fmt.Sprintf("the document at line %d", d.Line)
 	}
 	return object.GetKind() + " " + strings.TrimPrefix(object.GetNamespace()+"/"+object.GetName(), "/")
 }

@@ -1,12 +1,7 @@
 package admission
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
-	"io"
-	"regexp"
-	"slices"
 
 	yamlv3 "go.yaml.in/yaml/v3"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
@@ -15,57 +10,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// document is one YAML or JSON value of a file.
-type document struct {
-	line int
-	// text is the document's content. It begins with an empty line for each earlier line of the file,
-	// so that errors have the file's line numbers.
-	text []byte
-}
-
-func split(file []byte) []document {
-	starts := jsonStarts(file)
-	if starts == nil {
-		starts = yamlStarts(file)
-	}
-	var documents []document
-	line := 1
-	for i, end := range append(starts[1:], len(file)) {
-		text := file[starts[i]:end]
-		documents = append(documents, document{line, slices.Concat(bytes.Repeat([]byte("\n"), line-1), text)})
-		line += bytes.Count(text, []byte("\n"))
-	}
-	return documents
-}
-
-var separator = regexp.MustCompile(`(?m)^---(\s|$)`)
-
-func yamlStarts(file []byte) []int {
-	starts := []int{0}
-	for _, match := range separator.FindAllIndex(file, -1) {
-		starts = append(starts, match[0])
-	}
-	return starts
-}
-
-// jsonStarts returns the offset of each JSON value. The result is nil unless the file is a sequence
-// of JSON values, such as jq prints.
-func jsonStarts(file []byte) (starts []int) {
-	decoder := json.NewDecoder(bytes.NewReader(file))
-	for {
-		var value json.RawMessage
-		if err := decoder.Decode(&value); errors.Is(err, io.EOF) {
-			return starts
-		} else if err != nil {
-			return nil
-		}
-		starts = append(starts, int(decoder.InputOffset())-len(value))
-	}
-}
+type document settings.Document
 
 // objects reads the document as kubectl does, and unpacks a List.
 func (d document) objects() (objects []map[string]any, err error) {
-	data, err := yaml.YAMLToJSON(d.text)
+	data, err := yaml.YAMLToJSON(d.Text)
 	if err != nil {
 		return nil, settings.SyntaxError(err)
 	}
@@ -91,7 +40,7 @@ func (d document) objects() (objects []map[string]any, err error) {
 // duplicateKeys returns an error if a mapping has the same key twice. It uses version 3 of the
 // parser, which unlike version 2 lets a key override one from a merge (<<).
 func (d document) duplicateKeys() error {
-	if err, found := errors.AsType[*yamlv3.TypeError](yamlv3.Unmarshal(d.text, new(any))); found {
+	if err, found := errors.AsType[*yamlv3.TypeError](yamlv3.Unmarshal(d.Text, new(any))); found {
 		return settings.SyntaxError(err)
 	}
 	return nil

@@ -1,9 +1,9 @@
 // Package compare shows whether relays would send the records that another publisher has sent for
 // the same rows.
 //
-// It reads the newest records of each topic, finds their rows by the id in a header, and has the
-// relay's own code turn those into records. It writes nothing to the database, the cluster or the
-// registry.
+// It reads the newest records of each topic, finds their rows by the id in a header or by content,
+// and has the relay's own code turn those into records. It writes nothing to the database, the
+// cluster or the registry.
 package compare
 
 import (
@@ -66,13 +66,27 @@ func Run(ctx context.Context, config Config) (report Report, err error) {
 	if err != nil {
 		return Report{}, fmt.Errorf("find the topics that rows name: %w", err)
 	}
-	report = Report{Topics: []Topic{}, missingColumns: c.MissingColumns}
-	for _, name := range names {
-		topic, err := c.compareTopic(ctx, name)
+	topics := make([]*reading, len(names))
+	for i, name := range names {
+		topics[i], err = c.compareTopic(ctx, name)
 		if err != nil {
 			return Report{}, err
 		}
-		report.add(topic)
+	}
+	readable := slices.DeleteFunc(slices.Clone(topics), func(t *reading) bool { return t.Problem != "" })
+	needsRows := func(t *reading) bool { return t.WithoutID > 0 || (t.Records > 0 && t.Compared == 0) }
+	if c.Table != nil && slices.ContainsFunc(readable, needsRows) {
+		if err := c.compareByContent(ctx, readable); err != nil {
+			return Report{}, err
+		}
+	}
+	report = Report{Topics: []Topic{}, missingColumns: c.MissingColumns}
+	for _, t := range topics {
+		keysDiffer := slices.ContainsFunc(t.Differences, func(d Difference) bool { return d.Part == PartKey })
+		if p := t.Partitioning; p != nil && (keysDiffer || c.Settings.TableMapping().Key == "") {
+			p.KeysDiffer, p.WouldMatch = true, ""
+		}
+		report.add(t.Topic)
 	}
 	return report, nil
 }
@@ -97,16 +111,16 @@ func (c *comparison) topicNames(ctx context.Context) (names []string, err error)
 
 // compareTopic compares the newest records of one topic. It reads one partition at a time to limit
 // its memory.
-func (c *comparison) compareTopic(ctx context.Context, name string) (Topic, error) {
-	topic := Topic{Name: name, Differences: []Difference{}}
+func (c *comparison) compareTopic(ctx context.Context, name string) (*reading, error) {
 	partitioning := newPartitioning(c.Settings.Kafka.Partitioner)
 	partitions, err := c.Kafka.Partitions(ctx, name)
+	topic := &reading{Topic: Topic{Name: name, Differences: []Difference{}}, partitions: partitions, chosen: map[int32]offsets{}}
 	for i := 0; err == nil && i < len(partitions); i++ {
 		var records []event.Record
 		records, err = c.Kafka.Newest(ctx, name, partitions[i], c.Limit)
 		if err == nil {
 			partitioning.add(records, partitions[i], partitions)
-			err = c.compareRecords(ctx, &topic, records, partitions)
+			err = c.compareRecords(ctx, topic, records)
 		}
 	}
 	if len(partitions) > 1 && partitioning.Keys > 0 {
@@ -125,9 +139,14 @@ var topicProblems = map[problem.Code]string{
 	problem.TopicForbidden: "the login may not read the topic; it needs the permissions Describe and Read",
 }
 
-func (c *comparison) compareRecords(ctx context.Context, topic *Topic, records []event.Record, partitions []int32) (err error) {
+func (c *comparison) compareRecords(ctx context.Context, topic *reading, records []event.Record) (err error) {
 	if len(records) == 0 {
 		return nil
+	}
+	last := records[len(records)-1]
+	topic.chosen[last.Partition] = offsets{records[0].Offset, last.Offset + 1}
+	if !last.Time.Before(topic.newestTime) {
+		topic.newest, topic.newestTime = c.describe(last), last.Time
 	}
 	ids := make([]string, len(records))
 	for i, r := range records {
@@ -148,7 +167,7 @@ func (c *comparison) compareRecords(ctx context.Context, topic *Topic, records [
 		case !hasRow:
 			topic.WithoutRow++
 		default:
-			differences, err := c.differences(ctx, r, e, partitions)
+			differences, err := c.differences(ctx, r, e, topic.partitions)
 			if err := cmp.Or(err, ctx.Err()); err != nil {
 				return err
 			}

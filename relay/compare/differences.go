@@ -64,7 +64,8 @@ func (c *comparison) differences(
 			Example: sides(fmt.Sprint(theirs.Partition), fmt.Sprint(ours.Partition)),
 		})
 	}
-	if !isSame(theirs.Value, ours.Value) {
+	isByContent := c.eventID(theirs) == ""
+	if !isSame(theirs.Value, ours.Value) && (!isByContent || !isReformatted(theirs.Value, ours.Value)) {
 		match := c.matchingValue(ctx, e, theirs.Value)
 		d := Difference{
 			Part:       PartValue,
@@ -74,6 +75,9 @@ func (c *comparison) differences(
 		}
 		if d.Detail == "" {
 			d.Detail, d.SameDocument = explainDocuments(theirs.Value, ours.Value, e.Payload)
+			if isByContent {
+				d.Detail += explainMembers(theirs.Value, ours.Value)
+			}
 		}
 		found = append(found, d)
 	}
@@ -83,7 +87,10 @@ func (c *comparison) differences(
 // isSame reports whether two keys or values are equal. As in Kafka, null differs from empty.
 func isSame(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
 
-const noEncodingMatches = "no encoding matches"
+const (
+	noEncodingMatches = "no encoding matches"
+	onlyFromRelays    = "only relays would send it"
+)
 
 // explain returns the likely reason why two keys or values differ, or "" if it finds none. The text
 // never includes their content.
@@ -121,7 +128,7 @@ func (c *comparison) headerDifferences(inTopic, fromRelay []event.Header) (found
 		case ours[name] == nil:
 			detail = "relays would not send it; mapping.headers makes headers from columns"
 		case theirs[name] == nil:
-			detail = "only relays would send it"
+			detail = onlyFromRelays
 		default:
 			detail = "its value differs"
 		}
@@ -169,6 +176,15 @@ func (c *comparison) showIfAsked(data []byte) string {
 		return "(1 byte)"
 	}
 	return fmt.Sprintf("(%d bytes)", len(data))
+}
+
+// showNames shortens the list, because an object may have any number of members.
+func showNames(names []string) string {
+	const most = 30
+	if len(names) > most {
+		names = append(names[:most:most], "...")
+	}
+	return cmp.Or(strings.Join(names, ", "), "(none)")
 }
 
 // show formats a key or value for the report. It adds no quotes to text, because quotes are the

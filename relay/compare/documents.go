@@ -42,6 +42,32 @@ func explainDocuments(theirs, ours, stored []byte) (detail string, isSameDocumen
 	}
 }
 
+// isReformatted reports whether two values are the same JSON document, with the same members.
+func isReformatted(theirs, ours []byte) bool {
+	inTopic, isJSON := parseDocument(theirs)
+	fromRelay, isOursJSON := parseDocument(ours)
+	return isJSON && isOursJSON && areEqual(inTopic, fromRelay, false)
+}
+
+// explainMembers returns a clause with the members that only one value has, or "".
+func explainMembers(theirs, ours []byte) string {
+	inTopic, fromRelay := membersOf(theirs), membersOf(ours)
+	if slices.Equal(inTopic, fromRelay) {
+		return ""
+	}
+	only := func(names, others []string) string {
+		return showNames(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) }))
+	}
+	return "; members only in the topic: " + only(inTopic, fromRelay) + "; only from relays: " + only(fromRelay, inTopic)
+}
+
+// membersOf returns the sorted names in a JSON object, and none for any other value.
+func membersOf(value []byte) []string {
+	document, _ := parseDocument(value)
+	object, _ := document.(map[string]any)
+	return slices.Sorted(maps.Keys(object))
+}
+
 // documentLimits are the limits for a compared document. The size is enough for any row. Checking
 // them also ensures that the exponent of each number fits an int.
 var documentLimits = limit.JSON{MiB: 100, Depth: limit.Depth}
@@ -49,7 +75,10 @@ var documentLimits = limit.JSON{MiB: 100, Depth: limit.Depth}
 // parseDocument parses JSON into maps and slices. It does not use jsondoc, which cannot keep two
 // large documents open at once.
 func parseDocument(text []byte) (document any, isJSON bool) {
-	if _, err := documentLimits.Check(text); err != nil || !utf8.Valid(text) || !json.Valid(text) {
+	if !json.Valid(text) {
+		return nil, false
+	}
+	if _, err := documentLimits.Check(text); err != nil || !utf8.Valid(text) {
 		return nil, false
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))

@@ -18,6 +18,8 @@ type Partitioning struct {
 	Fits       []Fit                `json:"fits"`
 	// WouldMatch names the setting that fits all keys, if the configured partitioner does not.
 	WouldMatch string `json:"wouldMatch,omitempty"`
+	// KeysDiffer is set if relays would send other keys or none, so that no partitioner helps.
+	KeysDiffer bool `json:"keysDiffer,omitempty"`
 }
 
 // Fit is the number of keys that a partitioner would leave in their partitions.

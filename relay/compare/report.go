@@ -34,6 +34,21 @@ type Topic struct {
 	Differences  []Difference `json:"differences"`
 	// Partitioning is nil if the topic has only one partition, or no record with a key.
 	Partitioning *Partitioning `json:"partitioning,omitempty"`
+	// ByContent counts the compared records that have no id header. WithoutID leaves them out.
+	ByContent int `json:"byContent,omitempty"`
+	// AddedHeaders names the headers that relays would add to those records, which is no difference.
+	AddedHeaders []string `json:"addedHeaders,omitempty"`
+	// Lacking counts the published rows without a record, unless the topic MayBeCompacted.
+	Lacking        int  `json:"lacking,omitempty"`
+	MayBeCompacted bool `json:"mayBeCompacted,omitempty"`
+	// Sample is set if the topic has records, and none was compared.
+	Sample *Sample `json:"sample,omitempty"`
+}
+
+// Sample describes a topic's newest record, and one that relays would make of an unrelated row.
+type Sample struct {
+	InTopic   string `json:"inTopic"`
+	FromRelay string `json:"fromRelay"`
 }
 
 // Part is the part of a record that differs.
@@ -104,7 +119,7 @@ func (t *Topic) add(record Example, differences []Difference) {
 }
 
 // Err is nil if some records were compared, none of them differs, every topic could be read, and
-// none needs another partitioner.
+// none lacks published rows or needs other keys or another partitioner.
 func (r Report) Err() error {
 	var failures []error
 	var extent string
@@ -119,6 +134,12 @@ func (r Report) Err() error {
 	for _, t := range r.Topics {
 		if t.Problem != "" {
 			failures = append(failures, fmt.Errorf("topic %q could not be read", t.Name))
+		}
+		if t.Lacking > 0 {
+			failures = append(failures, fmt.Errorf("topic %q lacks %d of the published rows", t.Name, t.Lacking))
+		}
+		if p := t.Partitioning; p != nil && p.KeysDiffer && t.Compared == 0 {
+			failures = append(failures, fmt.Errorf("topic %q has keys, and relays would send none; set mapping.columns.key", t.Name))
 		}
 		if p := t.Partitioning; p != nil && p.WouldMatch != "" {
 			failures = append(failures, fmt.Errorf("keys of topic %q would move to other partitions; set %s", t.Name, p.WouldMatch))
@@ -135,7 +156,7 @@ func (r Report) Err() error {
 		failures = append(failures, errors.New("nothing was compared: no row names a topic; "+
 			"have the application keep its rows, or name the topics with --for-topic"))
 	case r.Compared == 0 && r.hasOnlyRecordsWithoutID():
-		failures = append(failures, errors.New(nothing+": no record has an id header by which to find its row"))
+		failures = append(failures, errors.New(nothing+": no record has an id header, or the content of exactly one row"))
 	case r.Compared == 0:
 		failures = append(failures, errors.New(nothing+": no record has the id of a row; "+
 			"compare after new events are published, and before their rows are deleted"))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -63,6 +64,28 @@ func (r *Reader) Newest(ctx context.Context, topic string, partition int32, coun
 		return err
 	})
 	return records, err
+}
+
+// Scan visits the committed records of a partition from an offset to its present end, which it
+// returns. The error is a *Problem, after which visit may still be running.
+func (r *Reader) Scan(
+	ctx context.Context, topic string, partition int32, offset int64, visit func(event.Record) error,
+) (end int64, err error) {
+	err = r.withClient(ctx, fmt.Sprintf("read partition %d of topic %q", partition, topic), func(ctx context.Context) (err error) {
+		end, err = r.client.ScanRecords(ctx, wire.TopicPartition{Topic: topic, Partition: partition}, offset, visit)
+		return err
+	})
+	return end, err
+}
+
+// IsCompacted reads the topic's cleanup policy, which needs the permission DescribeConfigs.
+func (r *Reader) IsCompacted(ctx context.Context, topic string) (isCompacted, isKnown bool) {
+	var policies map[string]string
+	err := r.withClient(ctx, "read the cleanup policy", func(ctx context.Context) (err error) {
+		policies, err = r.client.TopicSetting(ctx, "cleanup.policy", topic)
+		return err
+	})
+	return strings.Contains(policies[topic], "compact"), err == nil && policies[topic] != ""
 }
 
 // MissingRights returns those of Read and Write that the login lacks on a topic with these

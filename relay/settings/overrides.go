@@ -13,6 +13,8 @@ type Overrides struct {
 	Brokers              []string
 	Topic                string
 	Delivery             Delivery
+	// Manifest is a file with an OutboxRelay, which replaces all but the file's connections.
+	Manifest []byte
 	// DatabaseOnly accepts settings without brokers and topic, for commands that publish nothing.
 	DatabaseOnly bool
 }
@@ -40,7 +42,13 @@ func WithoutFile(o Overrides) (Settings, error) {
 	})
 }
 
-func (o Overrides) complete(s Settings) (Settings, error) {
+func (o Overrides) complete(s Settings) (_ Settings, err error) {
+	if o.Manifest != nil {
+		s, err = s.withManifest(o.Manifest)
+		if err != nil {
+			return Settings{}, fmt.Errorf("manifest: %w", err)
+		}
+	}
 	switch d := s.Database; {
 	case o.URIFile != "":
 		s.Database = Database{URIFile: o.URIFile, uriFlag: "--uri-file", TLS: d.TLS, Pooling: d.Pooling}

@@ -155,7 +155,7 @@ func TestCompareReadsOnlyCommittedRecordsAndChangesNothing(t *testing.T) {
 	require.NoError(t, err, output)
 	require.Equal(t, r.Name+".idle: nothing compared, because the topic has no records\n"+
 		r.Name+".order: 7 compared, 0 different; 2 without a row; 1 without an id header\n"+
-		"  partitioner: Murmur2 fits, and relays would use it (keys that stay, of 8: Murmur2 8, CRC32 0, FNV1a 4)\nno difference in 7 compared records\n", output)
+		"  partitioner: too few keys to be sure (keys that stay, of 8: Murmur2 8, CRC32 0, FNV1a 4)\nno difference in 7 compared records\n", output)
 
 	missing := r.insert("missing", "a").Topic
 	topics, passed = r.compare()

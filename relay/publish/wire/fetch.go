@@ -26,11 +26,7 @@ func (c *Client) NewestRecords(ctx context.Context, from TopicPartition, count i
 		return nil, err
 	}
 	return await(ctx, c, func() (newest []event.Record, err error) {
-		oldest, err := c.sarama.GetOffset(from.Topic, from.Partition, sarama.OffsetOldest)
-		if err != nil {
-			return nil, c.advertised(leader, err)
-		}
-		end, err := c.sarama.GetOffset(from.Topic, from.Partition, sarama.OffsetNewest)
+		oldest, end, err := c.offsets(from, leader)
 		for length := int64(count); err == nil && end > oldest && len(newest) < count; length *= 2 {
 			start := max(oldest, end-length)
 			var earlier []event.Record
@@ -45,18 +41,59 @@ func (c *Client) NewestRecords(ctx context.Context, from TopicPartition, count i
 	})
 }
 
+// ScanRecords visits the committed records of a partition from an offset, or from the oldest one,
+// to its present end, which it returns. It holds only one response at a time.
+func (c *Client) ScanRecords(ctx context.Context, from TopicPartition, offset int64, visit func(event.Record) error) (int64, error) {
+	leader, err := c.leaderOf(ctx, from)
+	if err != nil {
+		return 0, err
+	}
+	return await(ctx, c, func() (int64, error) {
+		oldest, end, err := c.offsets(from, leader)
+		if err != nil {
+			return 0, err
+		}
+		return end, c.scanRange(from, max(oldest, offset), end, visit)
+	})
+}
+
+func (c *Client) offsets(of TopicPartition, leader *sarama.Broker) (oldest, end int64, err error) {
+	oldest, err = c.sarama.GetOffset(of.Topic, of.Partition, sarama.OffsetOldest)
+	if err != nil {
+		return 0, 0, c.advertised(leader, err)
+	}
+	end, err = c.sarama.GetOffset(of.Topic, of.Partition, sarama.OffsetNewest)
+	return oldest, end, err
+}
+
 // lastInRange returns at most count records, from offset up to but excluding end.
+func (c *Client) lastInRange(from TopicPartition, offset, end int64, count int) (last []event.Record, _ error) {
+	err := c.scanRange(from, offset, end, func(r event.Record) error {
+		if len(last) == count {
+			last[0] = event.Record{} // This frees its value.
+			last = last[1:]
+		}
+		last = append(last, r)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return last, nil
+}
+
+// scanRange visits the records from offset up to but excluding end.
 //
 // sarama hides the batches that compaction has emptied, and with them the offset at which they end.
 // So after an empty response, each request skips further ahead. A request that skips offsets and
 // finds records may have missed some, so its records are dropped, and the search resumes at the
 // first offset that is not known to be empty.
-func (c *Client) lastInRange(from TopicPartition, offset, end int64, count int) (last []event.Record, _ error) {
+func (c *Client) scanRange(from TopicPartition, offset, end int64, visit func(event.Record) error) error {
 	for ahead := int64(0); offset < end; {
 		asked := min(offset+ahead, end-1)
 		block, err := c.fetch(from, asked)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if block.LastStableOffset >= 0 {
 			// The broker withholds everything behind an open transaction.
@@ -68,11 +105,15 @@ func (c *Client) lastInRange(from TopicPartition, offset, end int64, count int) 
 		case asked > offset:
 			ahead = 0
 		default:
-			last = append(last, slices.DeleteFunc(records, func(r event.Record) bool { return r.Offset < offset || r.Offset >= end })...)
-			last, offset, ahead = slices.Delete(last, 0, max(0, len(last)-count)), next, 0
+			for _, r := range slices.DeleteFunc(records, func(r event.Record) bool { return r.Offset < offset || r.Offset >= end }) {
+				if err := visit(r); err != nil {
+					return err
+				}
+			}
+			offset, ahead = next, 0
 		}
 	}
-	return last, nil
+	return nil
 }
 
 func (c *Client) fetch(from TopicPartition, offset int64) (*sarama.FetchResponseBlock, error) {
@@ -125,6 +166,7 @@ func committedRecords(from TopicPartition, block *sarama.FetchResponseBlock) (re
 					Topic:     from.Topic,
 					Partition: from.Partition,
 					Offset:    batch.FirstOffset + r.OffsetDelta,
+					Time:      batch.FirstTimestamp.Add(r.TimestampDelta),
 					Key:       r.Key,
 					Value:     r.Value,
 					Headers:   HeadersOf(r.Headers),

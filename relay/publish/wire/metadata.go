@@ -171,10 +171,12 @@ func (c *Client) setLimits(ctx context.Context, topics map[string]*Topic) {
 		return
 	}
 	names := slices.Sorted(maps.Keys(topics))
-	limits, err := await(ctx, c, func() (map[string]int, error) { return c.fetchLimits(names) })
+	limits, err := c.TopicSetting(ctx, "max.message.bytes", names...)
 	c.limitsUnavailable.Store(err != nil || len(limits) == 0)
 	for name, t := range topics {
-		t.Limit = cmp.Or(limits[name], t.Limit)
+		if limit, err := strconv.Atoi(limits[name]); err == nil && limit > 0 {
+			t.Limit = limit
+		}
 	}
 }
 
@@ -185,8 +187,12 @@ func deniesDescribeConfigs(t *sarama.TopicMetadata) bool {
 	return isListed && t.TopicAuthorizedOperations&(1<<sarama.AclOperationDescribeConfigs) == 0
 }
 
-func (c *Client) fetchLimits(names []string) (map[string]int, error) {
-	const setting = "max.message.bytes"
+// TopicSetting returns a setting's value for each of the topics on which the login may read it.
+func (c *Client) TopicSetting(ctx context.Context, setting string, names ...string) (map[string]string, error) {
+	return await(ctx, c, func() (map[string]string, error) { return c.fetchSetting(setting, names) })
+}
+
+func (c *Client) fetchSetting(setting string, names []string) (map[string]string, error) {
 	brokers := c.shuffledBrokers()
 	if len(brokers) == 0 {
 		return nil, sarama.ErrOutOfBrokers
@@ -208,15 +214,15 @@ func (c *Client) fetchLimits(names []string) (map[string]int, error) {
 	if err != nil {
 		return nil, err
 	}
-	limits := map[string]int{}
+	values := map[string]string{}
 	for _, resource := range response.Resources {
 		for _, entry := range resource.Configs {
-			if limit, err := strconv.Atoi(entry.Value); entry.Name == setting && err == nil && limit > 0 {
-				limits[resource.Name] = limit
+			if entry.Name == setting {
+				values[resource.Name] = entry.Value
 			}
 		}
 	}
-	return limits, nil
+	return values, nil
 }
 
 // TopicPartition names one partition.
