@@ -42,9 +42,8 @@ func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 	status.Topic.Partitions = &now
 }
 
-// tableBlockage says why all events wait in ordering mode Table, or returns empty strings. The
-// relays' audit and the backlog age cannot tell, because both ignore blocked rows. Retries often
-// succeed soon, so they count only once an event is older than the target.
+// tableBlockage says why all events wait in ordering mode Table, or returns empty strings. Retries
+// often succeed soon, so they count only once an event is older than the target.
 func (s *relayScope) tableBlockage() (reason, message string) {
 	sample, known := s.observation.Newest()
 	b, topic := sample.Backlog, s.relay.Spec.EffectiveTopic()
@@ -59,7 +58,7 @@ func (s *relayScope) tableBlockage() (reason, message string) {
 	case len(refusing) > 0:
 		return conditions.ReasonTopicUnavailable, remedies.TableBlockedByTopics(refusing)
 	default:
-		return conditions.ReasonBlockedByRetries, remedies.AllWait + " one that awaits a retry: the relays' logs name it"
+		return conditions.ReasonBlockedByRetries, remedies.AllWait + " one that awaits a retry: the relays' logs name each refused event"
 	}
 }
 

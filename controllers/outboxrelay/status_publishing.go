@@ -79,8 +79,11 @@ var verdictOrder = []problem.Code{problem.RowsHidden, problem.ShardWithoutOwner,
 func fleetVerdict(o backlog.Observation) report.Publishing {
 	var verdicts []report.Publishing
 	for _, a := range o.Responses {
-		if slices.Contains(verdictOrder, a.Report.Publishing.Code) {
-			verdicts = append(verdicts, a.Report.Publishing)
+		switch verdict := a.Report.Publishing; {
+		case verdict.Cause == problem.TableBlocked: // It is left to tableBlockage, which names the row.
+			verdicts = append(verdicts, report.Publishing{Code: problem.OK})
+		case slices.Contains(verdictOrder, verdict.Code):
+			verdicts = append(verdicts, verdict)
 		}
 	}
 	if len(verdicts) == 0 {

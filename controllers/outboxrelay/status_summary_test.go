@@ -152,7 +152,10 @@ func TestLastingMistakeSetsStalledAndAnOutageDoesNot(t *testing.T) {
 func TestTableOrderSaysThatAllEventsWait(t *testing.T) {
 	t.Parallel()
 	statusOf := func(onFailed string, change func(*report.Report)) (v1alpha1.OutboxRelayStatus, []conditions.Problem) {
-		s := runningScope(func(r *report.Report) { r.Publishing.Code = problem.OK; change(r) })
+		s := runningScope(func(r *report.Report) {
+			r.Publishing = report.Publishing{Code: problem.RowsNotServed, Cause: problem.TableBlocked}
+			change(r)
+		})
 		s.relay.Spec.Ordering = v1alpha1.Ordering{Mode: v1alpha1.OrderingTable, OnFailed: onFailed}
 		status := s.status(v1alpha1.OutboxRelayStatus{})
 		return status, conditions.Problems(&s.relay.Spec, &status)

@@ -41,6 +41,10 @@ const (
 // Auditor checks periodically that the rows of an outbox table are being published, and reports the
 // likely cause if they are not. Only Observe and WatchJournal may be called while it runs.
 type Auditor struct {
+	// OrdersTable says that blocked events mean a stop, because no other key can go on. Set it before
+	// Run.
+	OrdersTable bool
+
 	lease  time.Duration
 	log    *slog.Logger
 	causes causes
@@ -108,6 +112,9 @@ func (a *Auditor) look(ctx context.Context, probe event.Probe) error {
 
 func (a *Auditor) judge() report.Publishing {
 	code := a.symptom()
+	if code == problem.OK && a.OrdersTable && a.causes.areEventsBlocked() {
+		return report.Publishing{Code: problem.RowsNotServed, Cause: problem.TableBlocked}
+	}
 	if code == problem.OK || code == problem.Unchecked {
 		return report.Publishing{Code: code}
 	}

@@ -28,12 +28,15 @@ var bubbleStart = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 type table func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error)
 
 // verdicts returns each change of the verdict within a period.
-func verdicts(t *testing.T, period time.Duration, look table) (all []report.Publishing) {
+func verdicts(t *testing.T, period time.Duration, look table, options ...func(*audit.Auditor)) (all []report.Publishing) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), period)
 		defer cancel()
 		a, n := audit.New(lease, slog.New(slog.DiscardHandler)), int64(0)
+		for _, set := range options {
+			set(a)
+		}
 		a.Observe(pipeline.BreakerReset{Dependency: pipeline.Database})
 		a.Run(ctx, func(context.Context) (event.QueueSnapshot, error) { n++; return look(n, a.Observe) }, func(notice pipeline.Notice) {
 			if audited, ok := notice.(pipeline.Audited); ok {
@@ -205,4 +208,18 @@ func TestPartitionsExplainAWaitUntilShortlyAfterTheirOutage(t *testing.T) {
 			return heads(stuck)
 		}))
 	}
+}
+
+func TestBlockedEventsAreAStopOnlyWithTableOrder(t *testing.T) {
+	samples := map[int64]event.Backlog{
+		1: {Blocked: 3, OldestUnsent: time.Second}, 2: {Blocked: 3, OldestUnsent: time.Minute}, 4: {Blocked: 3, BlockedBy: []string{"7"}},
+	}
+	look := func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
+		notify(pipeline.BacklogSampled{Backlog: samples[n]})
+		return heads()
+	}
+	require.Equal(t, []report.Publishing{ok}, verdicts(t, time.Hour, look))
+	blocked := report.Publishing{Code: problem.RowsNotServed, Cause: problem.TableBlocked}
+	require.Equal(t, []report.Publishing{ok, blocked, ok, blocked, ok},
+		verdicts(t, time.Hour, look, func(a *audit.Auditor) { a.OrdersTable = true }))
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -17,6 +18,7 @@ type causes struct {
 	breakers   map[pipeline.Dependency]breaker
 	findings   []problem.Problem
 	hasClaimed bool
+	backlog    event.Backlog
 	// unsettled is why the relay last failed to record a batch's outcomes in the table. Only a
 	// successful write of outcomes clears it, because the batch's rows still wait after the circuit
 	// breaker is reset.
@@ -81,7 +83,17 @@ func (c *causes) observe(notice pipeline.Notice) {
 		c.unsettled = problem.Problem{}
 	case pipeline.SchemaChecked:
 		c.findings = n.Findings
+	case pipeline.BacklogSampled:
+		c.backlog = n.Backlog
 	}
+}
+
+// areEventsBlocked says whether events wait behind a FAILED one, or have long waited for a retry.
+// The probe cannot tell, because it reads only eligible rows.
+func (c *causes) areEventsBlocked() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.backlog.Blocked > 0 && (len(c.backlog.BlockedBy) > 0 || c.backlog.OldestUnsent >= patience)
 }
 
 // isOutage reports whether a topic refuses records because of an outage. A missing or forbidden

@@ -348,6 +348,9 @@ func logAudit(log *slog.Logger) pipeline.Observer {
 		case n.Code == problem.RowsNotServed && n.Cause == problem.CauseUnknown && hasNoShards.Load():
 			log.Error("publishing has stopped", "symptom", n.Code,
 				"remedy", "this relay has no shards: look for the cause in the logs of the others")
+		case n.Cause == problem.TableBlocked:
+			log.Error("publishing has stopped", "symptom", n.Code, "cause", n.Cause,
+				"remedy", "all events wait behind the first unpublished row, which is FAILED or not due yet: read its last error")
 		case n.IsNotPublishing() && len(problem.Sessions(n.Details)) > 0:
 			log.Error("publishing has stopped", "symptom", n.Code, "cause", n.Cause,
 				"sessions", strings.Join(problem.Sessions(n.Details), ", "))

@@ -74,3 +74,7 @@ var (
 		Action:     "Check that the collector is running, and that `tracing.collector.url` is its OTLP/HTTP endpoint.",
 	})
 )
+
+// TableBlocked is the cause of RowsNotServed while one event holds up all others, in ordering mode
+// Table. It has no Row, because the operator explains this from the sample of the backlog.
+var TableBlocked Code = "TableBlocked"

@@ -249,6 +249,9 @@ func (p *planner) noteOutdatedIndexes(ctx context.Context) error {
 		}
 	}
 	if len(drops) > 0 {
+		if p.facts.Relation.Partitioned { // Such an index cannot be dropped concurrently, and writers queue behind the wait.
+			drops = slices.Insert(drops, 0, "SET lock_timeout = '1s';")
+		}
 		p.note("some indexes were built for another key or ordering mode, and slow inserts down; " +
 			"once all relays have the new settings, run these statements one at a time: " + strings.Join(drops, " "))
 	}

@@ -29,10 +29,13 @@ func TestTableOrderReleasesALargeBacklog(t *testing.T) {
 	for action, isDiscard := range map[string]bool{"replay": false, "discard": true} {
 		t.Run(action, func(t *testing.T) {
 			f := newTableOrderFleet(t, settings.ExactlyOnce, settings.OrderTable)
-			f.start().awaitRunning()
+			first := f.start()
+			first.awaitRunning()
 			f.start().awaitRunning()
 			f.failOneEvent().isOptional = isDiscard
 			f.requireHeldUp(heldUp)
+			first.awaitLog("all events wait behind a FAILED event")
+			first.awaitLog("TableBlocked")
 			require.Zero(t, f.recordsIn(f.Name))
 
 			began := time.Now()

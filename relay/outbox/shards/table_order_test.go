@@ -150,3 +150,17 @@ func TestTableOrderRepeatsAnEntryOnlyUnderItsKeyColumn(t *testing.T) {
 	require.Equal(t, "a1 b1", q.awaitDrain(r))
 	q.requireInDoubt(r, 2)
 }
+
+func TestTableOrderRepublishesInTheOrderOfTheInserts(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	q.StoreConfig.Retention = nil
+	q.orderWholeTable(true)
+	q.Insert("a1 b1 c1")
+	q.Exec("UPDATE outbox SET sent_at = now() - id * interval '1 minute'")
+	r := q.idleRelay()
+	replay := sqlstore.Replay{Selection: sqlstore.Selection{Republish: true, Before: r.Backlog().SampledAt}, Request: []byte("again")}
+	first, err := r.store.Find(t.Context(), replay, 2)
+	require.NoError(t, err)
+	require.Equal(t, []sqlstore.RowKey{{ID: "1"}, {ID: "2"}}, first)
+}

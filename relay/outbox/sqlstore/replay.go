@@ -195,7 +195,9 @@ func (s *Table) Remaining(ctx context.Context, r Replay, limit int64) (count int
 	return count, s.HandleError("count the rows to replay", err)
 }
 
-// Find returns the rows that a replay has still to do, the oldest first, at most limit.
+// Find returns the rows that a replay has still to do, the oldest first, at most limit. With
+// ordering mode Table, a republish goes by number, because the rows of different keys may have been
+// published in another order.
 func (s *Table) Find(ctx context.Context, r Replay, limit int64) (found []RowKey, err error) {
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
 		found, err = scan(ctx, s, conn, stmts, scanKey, "replay_find", r, pgx.NamedArgs{"limit": limit})
