@@ -60,13 +60,13 @@ var structuredMode = []byte("application/cloudevents")
 // "" otherwise. It checks the row's headers first, because a JSON column only implies
 // application/json.
 func structuredContentType(e *event.Event) string {
-	var inAnySpelling []byte
+	var inOtherSpelling []byte
 	for _, h := range e.Headers {
-		if isContentTypeName(h.Key) {
-			inAnySpelling = h.Value
+		if h.Key != contentTypeHeader && isContentTypeName(h.Key) {
+			inOtherSpelling = h.Value
 		}
 	}
-	for _, contentType := range [][]byte{e.HeaderValue(contentTypeHeader), inAnySpelling, []byte(e.ContentType)} {
+	for _, contentType := range [][]byte{e.HeaderValue(contentTypeHeader), inOtherSpelling, []byte(e.ContentType)} {
 		contentType = bytes.TrimLeft(contentType, " \t")
 		if len(contentType) >= len(structuredMode) && bytes.EqualFold(contentType[:len(structuredMode)], structuredMode) {
 			return string(contentType)

@@ -64,11 +64,24 @@ func (r *Content) Event(m *outbox.Mapping, types *event.ColumnTypes, now time.Ti
 	if unnamed {
 		invalid = "a column that names the event's topic is NULL"
 	}
+	headers = r.withColumns(m, headers)
 	return event.Event{
 		ID: r.identity.String, Row: r.id.String(), Topic: topic, Key: r.eventKey, Payload: r.Payloads.clone(r.payload),
-		Headers: r.withColumns(m, headers), EncoderValues: r.encoderValues(m), ContentType: r.contentType.String, Invalid: invalid,
+		Headers: headers, EncoderValues: r.encoderValues(m), ContentType: r.contentTypeOf(m, headers), Invalid: invalid,
 		CreatedAt: Finite(r.created), Age: Age(now, r.created), Columns: types,
 	}, true
+}
+
+// contentTypeOf prefers a content type that a header states to one that is derived from the
+// payload's column. The first header counts, so that a row can override a constant of the mapping.
+func (r *Content) contentTypeOf(m *outbox.Mapping, headers []event.Header) string {
+	isDerived := m.ContentType == "" && r.contentType.Valid
+	for _, h := range headers {
+		if isDerived && len(h.Value) > 0 && strings.EqualFold(h.Key, "content-type") {
+			return string(h.Value)
+		}
+	}
+	return r.contentType.String
 }
 
 // withColumns adds the headers that the mapping takes from columns and constants.
