@@ -74,7 +74,7 @@ func suggestFor(ctx context.Context, s settings.Settings, name string) (suggest.
 	if err != nil {
 		return suggest.Suggestion{}, suggest.Output{}, err
 	}
-	suggestion = suggestion.KeepingAtLeast(s.Retention).WithOrdering(s.Ordering)
+	suggestion = suggestion.WithOrdering(s.Ordering)
 	return suggestion, previewApply(ctx, suggestion, s.Database), nil
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
+	"github.com/relayfleet/relayfleet/test/docs"
 	"github.com/relayfleet/relayfleet/test/kit/load"
 	"github.com/relayfleet/relayfleet/test/kit/secrecy"
 )
@@ -88,12 +89,17 @@ func TestStatusLeadsToTheFirstEvent(t *testing.T) {
 
 func (p pollersTable) takeOver(t *testing.T, app *shop) {
 	t.Helper()
+	payload := func(key string) string { return `{"of": "` + key + `", "card": "confidential"}` }
 	insert := func(key string) {
-		app.exec(t, `INSERT INTO outbox (event_id, aggregate_id, payload) VALUES (gen_random_uuid(), '`+key+`', '{"card": "confidential"}')`)
+		app.exec(t, `INSERT INTO outbox (event_id, aggregate_id, payload) VALUES (gen_random_uuid(), '`+key+`', '`+payload(key)+`')`)
 	}
 	app.exec(t, "CREATE TABLE outbox (aggregate_id text NOT NULL, payload jsonb NOT NULL, "+p.columns+")")
 	insert("published")
 	app.exec(t, "UPDATE outbox SET "+p.markPublished)
+	oldPublisher, err := kgo.NewClient(kgo.SeedBrokers(testStack.Admin().Addresses...), kgo.DefaultProduceTopic(p.name))
+	require.NoError(t, err)
+	defer oldPublisher.Close()
+	require.NoError(t, oldPublisher.ProduceSync(t.Context(), kgo.KeyStringRecord("published", payload("published"))).FirstErr())
 	insert("waiting")
 	if !p.lacksSelect {
 		app.exec(t, "GRANT SELECT ON outbox TO "+app.relayRole())
@@ -105,12 +111,16 @@ func (p pollersTable) takeOver(t *testing.T, app *shop) {
 	output := p.runAdvisedCommand(t, app)
 	t.Log(output)
 	require.Empty(t, secrecy.Found(output, "confidential", password(t, relayURL), password(t, app.database.PodURL)))
+	delete(spec, "provision") // With it, there is no pod in which compare could run.
+	require.NoError(t, p.apply(t, spec))
 	maps.Copy(spec, suggestedFields(t, output))
 	require.Equal(t, p.statuses != nil, strings.Contains(output, "ANSWER"))
 	if p.statuses != nil {
 		require.ErrorContains(t, p.apply(t, spec), "spec.mapping.statuses.sent", "an open question is refused")
 		spec["mapping"].(map[string]any)["statuses"] = p.statuses
 	}
+	p.compareInPod(t, spec)
+	require.Len(t, keysAndValues(t, p.name), 1, "no relay has published yet")
 	require.NoError(t, p.apply(t, spec))
 	awaitReason(t, p.name, "Ready", "RelaysRunning")
 
@@ -120,8 +130,34 @@ func (p pollersTable) takeOver(t *testing.T, app *shop) {
 		err := app.pool.QueryRow(ctx, "SELECT count(*)::text FROM outbox WHERE "+p.isPublished).Scan(&count)
 		return count == "3", count + " are", err
 	}))
-	require.ElementsMatch(t, []string{`waiting {"card": "confidential"}`, `new {"card": "confidential"}`}, keysAndValues(t, p.name))
+	require.ElementsMatch(t, []string{"published " + payload("published"), "waiting " + payload("waiting"), "new " + payload("new")}, keysAndValues(t, p.name))
 	require.Equal(t, "Keep", kubectlOutput(t, "get", "outboxrelay/orders", "-n", p.name, "-o", "jsonpath={.spec.retention.policy}"))
+}
+
+// compareInPod runs the guide's command in the unmapped fleet, whose role has only SELECT. It must
+// accept the edited spec, and refuse it with another key.
+func (p pollersTable) compareInPod(t *testing.T, spec map[string]any) {
+	t.Helper()
+	var pod []string
+	require.NoError(t, stack.Await(t.Context(), 3*time.Minute, "the status names a pod", func(ctx context.Context) (bool, string, error) {
+		messages, err := testStack.Kubectl.Run(ctx, "get", "outboxrelay/orders", "-n", p.name, "-o", "jsonpath={.status.conditions[*].message}")
+		pod = regexp.MustCompile(`(\S+) -c relay -- `).FindStringSubmatch(messages)
+		return pod != nil, messages, err
+	}))
+	blocks, err := docs.NamedBlocks("../..")
+	require.NoError(t, err)
+	command := strings.NewReplacer("kubectl", "", "shop", p.name, "POD", pod[1], "< orders.yaml", "").Replace(blocks["existing-tables/compare-in-pod"].Code)
+	manifest := p.manifest(t, spec)
+
+	output, err := testStack.Kubectl.RunWithInput(t.Context(), manifest, strings.Fields(command)...)
+	require.NoError(t, err, output)
+	require.Contains(t, output, "no difference in 1 compared record")
+
+	manifest = strings.Replace(manifest, "key: aggregate_id", "key: event_id", 1)
+	output, err = testStack.Kubectl.RunWithInput(t.Context(), manifest, strings.Fields(command)...)
+	require.Error(t, err)
+	require.Contains(t, output, "key differs")
+	require.NotContains(t, output, "confidential")
 }
 
 // prepareNamespace creates the namespace and its Secrets, and returns a spec without a mapping.
@@ -218,12 +254,17 @@ func (p pollersTable) awaitRollout(t *testing.T) {
 
 func (p pollersTable) apply(t *testing.T, spec map[string]any) error {
 	t.Helper()
+	_, err := testStack.Kubectl.RunWithInput(t.Context(), p.manifest(t, spec), "apply", "-f", "-")
+	return err
+}
+
+func (p pollersTable) manifest(t *testing.T, spec map[string]any) string {
+	t.Helper()
 	object := parseFields(t, "{apiVersion: outbox.relayfleet.io/v1beta1, kind: OutboxRelay, metadata: {name: orders, namespace: "+p.name+"}}")
 	object["spec"] = spec
 	manifest, err := yaml.Marshal(object)
 	require.NoError(t, err)
-	_, err = testStack.Kubectl.RunWithInput(t.Context(), string(manifest), "apply", "-f", "-")
-	return err
+	return string(manifest)
 }
 
 var advisedCommand = regexp.MustCompile("`kubectl ([^`]+)`")

@@ -97,6 +97,15 @@ func testTwoKeys(u *user) {
 	u.requirePublished("", "k 1")
 }
 
+func testEmptyKeys(u *user) {
+	u.sql(`CREATE TABLE outbox (id serial PRIMARY KEY, partitionkey varchar(128), payload text, sent bool);
+		INSERT INTO outbox (partitionkey, payload) VALUES ('k', '1'), ('', '2')`)
+	u.requireQuestion("key")
+	u.answerWithSQL()
+	require.Contains(u.t, u.file(), "key: relay_key")
+	u.requirePublished("", "k 1", "2")
+}
+
 const claimedRow = `CREATE TABLE outbox (id serial PRIMARY KEY, body text, delivered_at timestamptz, created_at timestamptz NOT NULL DEFAULT now());
 	INSERT INTO outbox (body, delivered_at) VALUES ('1', now()), ('2', NULL), ('3', NULL), ('4', NULL);`
 

@@ -16,6 +16,7 @@ func testPublisherRequired(u *user) {
 	} {
 		u.sql("DROP TABLE IF EXISTS outbox; CREATE TABLE outbox (id serial PRIMARY KEY, payload text, worker text, " + columns + ")")
 		u.suggest("--topic", "orders")
+		u.answerKey(`""`)
 		report, _, _ := u.try(check)
 		assert.Contains(t, report, `warning StatusNotAllowed: the constraint "outbox_check" refuses a published row because of worker`)
 

@@ -67,7 +67,7 @@ func testJobResultNamesTheObstacle(u *user) {
 func testRetentionIsNotShortened(u *user) {
 	u.sql("CREATE TABLE outbox (" + eventColumns + ", retries int); INSERT INTO outbox (payload) VALUES ('waiting')")
 	for retention, want := range map[string]string{
-		"{policy: Delete, sentSeconds: 604800}": `policy: Delete sentSeconds: 604800 .* then delete them 168h`,
+		"{policy: Delete, sentSeconds: 604800}": `policy: Keep .* then keep them`,
 		"{policy: Keep}":                        `policy: Keep .* then keep them`,
 	} {
 		u.configure("retention: " + retention)

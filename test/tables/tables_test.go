@@ -27,8 +27,8 @@ type shape struct {
 	// edit is the one line that the user writes. asked: the file is refused without it.
 	edit  string
 	asked bool
-	// deletes: the table is a queue, so published rows are deleted.
-	deletes bool
+	// key answers the question about the key.
+	key string
 	// hasFailed: the application has given up a row, so draining reports a FAILED event.
 	hasFailed bool
 	records   []string
@@ -59,14 +59,14 @@ var shapes = []shape{
 		file: "listeners", table: "event_publication", preset: "Relayfleet",
 		asked: true, edit: "  filter: {column: listener_id, values: [broker]}", records: []string{`{"n":1} event_type=Placed`},
 	},
-	{file: "jobs", table: "jobs", preset: "Relayfleet", asked: true, edit: "  filter: {column: queue, values: [events]}", records: []string{`{"n": 1}`}},
+	{file: "jobs", table: "jobs", key: `""`, preset: "Relayfleet", asked: true, edit: "  filter: {column: queue, values: [events]}", records: []string{`{"n": 1}`}},
 	{file: "padded_status", table: "outbox", preset: "Relayfleet", records: []string{`3 {"n":1}`, `3 {"n":2}`}},
 	{file: "local_due_time", table: "outbox", preset: "Relayfleet", statements: 1, records: []string{`{"n":1}`}},
 	{file: "zero_time", table: "outbox", preset: "Queue", statements: 1, records: []string{`{"n":1}`}},
 	{file: "flag_and_time", table: "tb_outbox", preset: "Relayfleet", records: []string{`{"n":1}`}},
 	{file: "empty_partitioned", table: "events", preset: "Relayfleet", records: []string{`00000000-0000-4000-8000-000000000001 {"n":1}`}},
-	{file: "visibility_queue", table: "q_orders", preset: "Relayfleet", statements: 1, deletes: true, records: []string{`{"n": 1} a=b`}},
-	{file: "envelope", table: "bus.published", preset: "Relayfleet", ownTopic: "orders", statements: 2, records: []string{`901 {"n":1} msg-id=901`}},
+	{file: "visibility_queue", table: "q_orders", preset: "Relayfleet", statements: 1, key: `""`, records: []string{`{"n": 1} a=b`}},
+	{file: "envelope", table: "bus.published", key: "Id", preset: "Relayfleet", ownTopic: "orders", statements: 2, records: []string{`901 {"n":1} msg-id=901`}},
 	{file: "forwarded", table: "forward", preset: "Relayfleet", ownTopic: "orders", statements: 3, records: []string{`{"n":1} a=b`}},
 	{
 		file: "key_in_headers", table: "message", preset: "Relayfleet", ownTopic: "orders", statements: 2,
@@ -89,7 +89,11 @@ func TestExistingTables(t *testing.T) {
 		"lost mark": testLostMarkIsRestoredByTheUser, "other repairs": testOtherRepairsStayAutomatic,
 		"fields for the spec": testFieldsForTheSpec, "state with data": testStateWithDataIsNotPrinted,
 		"result names the obstacle": testJobResultNamesTheObstacle, "retention is not shortened": testRetentionIsNotShortened,
-		"marking up to a point": testMarkingUpToAPoint,
+		"marking up to a point": testMarkingUpToAPoint, "only SELECT": testReaderPublishesNothing, "content type": testStatedContentType,
+		"empty keys": testEmptyKeys, "long key": testLongKey, "comparison": testComparisonBeforeTheSwitch,
+	}
+	for _, columnType := range effort.EveryNth(4, []string{"bytea", "text", "json", "jsonb"}) {
+		tests["recipes for "+columnType] = func(u *user) { testRecipesTakeAnyPayload(u, columnType) }
 	}
 	for _, s := range effort.EveryNth(8, shapes) {
 		tests[s.file] = s.test
@@ -127,20 +131,23 @@ func (s shape) test(u *user) {
 	suggested := u.file()
 	assert.Contains(t, suggested, "\nversion: 2\n")
 	assert.Contains(t, suggested, "\n  preset: "+s.preset)
-	assert.Equal(t, s.deletes, strings.Contains(suggested, "policy: Delete"))
+	assert.Contains(t, suggested, "policy: Keep")
 	assert.NotContains(t, suggested, `"n":`, "payloads are not shown")
 	assert.NotContains(t, suggested, database.Server(t).Password(database.Owner))
-	assert.Equal(t, s.asked, strings.Contains(said, "ANSWER"), said)
-	if s.asked {
+	asked := s.asked || s.key != ""
+	assert.Equal(t, asked, strings.Contains(said, "ANSWER"), said)
+	if asked {
 		_, refusal, err := u.try(apply)
 		require.Error(t, err)
-		assert.Contains(t, refusal, "settings: mapping.")
+		assert.Contains(t, refusal, "mapping.")
 	}
 	if s.edit != "" {
 		u.edit(s.edit)
 	}
+	u.answerKey(s.key)
+	answered := u.file()
 	applied, _ := u.run(apply + decision(said))
-	if !s.asked {
+	if !asked {
 		_, preview, _ := strings.Cut(suggested, "# schema apply would run:\n")
 		assert.Subset(t, statementLines(preview), statementLines(applied))
 	}
@@ -150,7 +157,8 @@ func (s shape) test(u *user) {
 	assert.Equal(t, s.records, u.records(), suggested)
 
 	u.suggest(flags...)
-	assert.Equal(t, columns(t, suggested), columns(t, u.file()), "a table that is served keeps its columns")
+	u.answerKey(s.key)
+	assert.Equal(t, columns(t, answered), columns(t, u.file()), "a table that is served keeps its columns")
 }
 
 // decision is the flag for schema apply if schema suggest has announced that it needs one.
@@ -177,7 +185,7 @@ func testBinaryEnvelope(u *user) {
 	t := u.t
 	u.create("binary_envelope")
 	assert.Contains(t, u.suggest("--table", "outgoing", "--topic", "orders"), "body seems to hold a binary envelope")
-	assert.Contains(t, u.file(), `key: [owner_id, ""]`)
+	assert.Contains(t, u.file(), `key: [owner_id, destination, attempts, id, ""]`)
 	u.edit(`    key: ""`)
 	_, refusal, err := u.try(apply)
 	require.Error(t, err)
@@ -211,7 +219,7 @@ func testLargeTable(u *user) {
 
 func testResource(u *user) {
 	t := u.t
-	for file, table := range map[string]string{"time_mark_camel": "OutboxEvent", "status_with_default": "outbox_messages", "debezium": "outboxevent"} {
+	for file, table := range map[string]string{"time_mark_camel": "OutboxEvent", "status_with_default": "outbox_messages", "debezium": "outboxevent", "padded_status": "outbox"} {
 		u.create(file)
 		u.suggest("--resource", "--table", table, "--topic", "orders", "--brokers", "kafka:9092")
 		assert.Contains(t, u.file(), "apiVersion: outbox.relayfleet.io/v1beta1\nkind: OutboxRelay")

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,6 +43,8 @@ type user struct {
 	dir, url, topic string
 	db              *pgx.Conn
 	brokers         []string
+	// role may only connect, with roleURL.
+	role, roleURL string
 }
 
 func newUser(t *testing.T) *user {
@@ -50,7 +53,7 @@ func newUser(t *testing.T) *user {
 	require.NoError(t, err)
 	t.Cleanup(broker.Close)
 	d := database.NewEmpty(t, outbox.Table{Schema: "public"})
-	return &user{t: t, dir: t.TempDir(), url: d.URI(database.Owner), topic: "orders", db: d.Owner, brokers: broker.ListenAddrs()}
+	return &user{t: t, dir: t.TempDir(), url: d.URI(database.Owner), topic: "orders", db: d.Owner, brokers: broker.ListenAddrs(), role: d.Role, roleURL: d.URI(d.Role)}
 }
 
 func (u *user) sql(statements string) { database.Exec(u.t, u.db, statements) }
@@ -104,9 +107,25 @@ func (u *user) edit(line string) {
 	require.NoError(u.t, os.WriteFile(filepath.Join(u.dir, "relay.yaml"), []byte(old.ReplaceAllLiteralString(u.file(), line)), 0o600))
 }
 
+// answerKey answers the question about the key as its comment says, unless key is empty.
+func (u *user) answerKey(key string) {
+	if key == "" {
+		return
+	}
+	require.Contains(u.t, u.file(), "ANSWER mapping.columns.key")
+	u.edit("    key: " + key)
+	if key == `""` && strings.Contains(u.file(), "  mode: Key") {
+		u.edit("  mode: None")
+	}
+}
+
 // records returns all records as "key value headers", without the headers that relays add to every
 // record.
-func (u *user) records() (records []string) {
+func (u *user) records() []string {
+	return u.recordsWithout("event-id", "row-id", "created-at", "content-type")
+}
+
+func (u *user) recordsWithout(headers ...string) (records []string) {
 	count, err := admin.Cluster{Addresses: u.brokers}.Records(u.topic)
 	require.NoError(u.t, err)
 	client, err := kgo.NewClient(kgo.SeedBrokers(u.brokers...), kgo.ConsumeTopics(u.topic))
@@ -118,7 +137,7 @@ func (u *user) records() (records []string) {
 		for _, r := range fetches.Records() {
 			parts := []string{string(r.Key), string(r.Value)}
 			for _, h := range r.Headers {
-				if !strings.Contains(" event-id row-id created-at content-type ", " "+h.Key+" ") {
+				if !slices.Contains(headers, h.Key) {
 					parts = append(parts, h.Key+"="+string(h.Value))
 				}
 			}

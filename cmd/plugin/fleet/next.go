@@ -53,7 +53,7 @@ func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 
 func topicStep(relay *v1alpha1.OutboxRelay) string {
 	step := fmt.Sprintf("Create, allow or repair the topic. "+
-		"If the topic's name is a mistake, correct the application, and mark the waiting events as FAILED with %s. "+
+		"If the topic's name is a mistake, set spec.topicFrom, or correct the application and mark the waiting events as FAILED with %s. "+
 		"You can then list and discard these events.", command("failed mark", relay, " --for-topic TOPIC --reason TEXT"))
 	c := meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionFailedEvents)
 	if c != nil && c.Reason == conditions.ReasonNotRecorded {

@@ -3,6 +3,7 @@ package facts
 import (
 	"slices"
 
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -69,6 +70,12 @@ func (f Facts) MissingRecordParts() (roles []string) {
 		}
 	}
 	return roles
+}
+
+// MayBeKey says whether an application may keep its keys in a column of this type. That includes
+// two types which relays read only through a generated column.
+func MayBeKey(columnType string) bool {
+	return slices.Contains(outbox.SupportedTypes("key"), columnType) || columnType == "numeric" || columnType == "citext"
 }
 
 // IsUnused says whether there is no sign that relays have used the table. Checks must then not scan

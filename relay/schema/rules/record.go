@@ -35,12 +35,10 @@ func recordCandidates(f facts.Facts) map[string][]string {
 	return candidates
 }
 
-// possibleKeys returns the unmapped columns whose type a key could have. That includes two types
-// which relays read only through a generated column.
+// possibleKeys returns the unmapped columns whose type a key could have.
 func possibleKeys(f facts.Facts) (names []string) {
-	types := append(outbox.SupportedTypes("key"), "numeric", "citext")
 	for _, c := range f.UnmappedColumns() {
-		if slices.Contains(types, f.Layout.Columns[c.Name].Type) {
+		if facts.MayBeKey(f.Layout.Columns[c.Name].Type) {
 			names = append(names, c.Name)
 		}
 	}

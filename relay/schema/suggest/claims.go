@@ -17,12 +17,11 @@ const (
 )
 
 // guessClaims chooses the way of claiming, and maps the columns that relays write.
-func (g *guesser) guessClaims(s state, id *Column, keyed bool) {
+func (g *guesser) guessClaims(s state, id *Column) {
 	preset, why := settings.PresetQueue, "The table has no status, so it is claimed by shard."
 	if s.inRows() {
 		preset, why = settings.PresetRelayfleet, "Claims in rows, which keep a status up to date and wait for a due time."
 		g.guessRowClaims(s)
-		g.guessRowOrdering(s, id, keyed)
 	} else {
 		g.guessShardClaims(s)
 		g.guessSequence(id)
@@ -139,43 +138,11 @@ func (g *guesser) guessRowOrdering(s state, id *Column, keyed bool) {
 	}
 }
 
-// isQueue guesses whether the table's present reader deletes the rows that it has sent. Such a
-// table has a due time or an attempt counter, but neither old rows nor a column that marks
-// published ones.
-func (g *guesser) isQueue(s state) bool {
-	for _, c := range []*Column{s.status, s.flag, s.sentTime} {
-		if c != nil && !c.isOwn() {
-			return false
-		}
-	}
-	signs := where(g.table.Columns, func(c *Column) bool {
-		if c.isOwn() {
-			return false
-		}
-		countsAttempts := c.isInteger() && g.isNamed(counterNames)(c)
-		return c == s.due || countsAttempts
-	})
-	// A queue has a due time or an attempt counter, no column that could mark a row as published,
-	// and no old rows.
-	return len(signs) > 0 && len(g.possibleMarks()) == 0 && !g.hasOldRow(s)
-}
-
-func (g *guesser) guessRetention(s state) {
-	if !g.isQueue(s) {
-		g.add(Entry{
-			Key:   "retention.policy",
-			Value: string(settings.RetentionKeep),
-			Why:   "Published rows stay. With Delete, relays delete them, the old ones too.",
-		})
-		return
-	}
-	g.add(Entry{
-		Key: "retention.policy", Value: string(settings.RetentionDelete),
-		Why: "The table looks like a queue whose reader deletes rows. Relays take that reader's place. Set Keep to retain published rows.",
-	})
-	if s.inRows() {
-		g.add(Entry{Key: "retention.sentSeconds", Value: "60", Why: "The shortest time that claims in rows allow."})
-	}
+// suggestRetention always keeps rows, because a table does not show who deletes them.
+func (g *guesser) suggestRetention() {
+	const why = "Published rows stay, so the table grows forever unless a job of yours deletes them. " +
+		"If the old publisher did that, write Delete, which deletes the old published rows too."
+	g.add(Entry{Key: "retention.policy", Value: string(settings.RetentionKeep), Why: why})
 }
 
 var (

@@ -22,14 +22,18 @@ func Guess(t Table, topic string) (Suggestion, error) {
 	if err := g.checkPartitionKeys(state); err != nil {
 		return Suggestion{}, err
 	}
-	keyed, err := g.guessRecord(id, topic)
+	key, err := g.guessRecord(topic)
 	if err != nil {
 		return Suggestion{}, err
 	}
 	g.guessFilter()
-	g.guessClaims(state, id, keyed)
-	g.guessRetention(state)
+	g.guessClaims(state, id)
+	g.suggestRetention()
 	g.askAboutAlternatives()
+	keyed := key != nil || g.askForKey(id)
+	if state.inRows() {
+		g.guessRowOrdering(state, id, keyed)
+	}
 	g.addNotes(state)
 	g.ByShard, g.HasRows = !state.inRows(), t.sampledRows() > 0
 	return g.Suggestion, nil
@@ -139,6 +143,17 @@ func (g *guesser) askColumn(role, assumed, question string, sql ...string) {
 		e.Value = unanswered
 	}
 	g.add(e)
+}
+
+// choiceOfColumns returns a question whose answer is one of the columns, or none.
+func choiceOfColumns(role, question string, columns []*Column) Entry {
+	var names []string
+	for _, c := range columns {
+		names = append(names, scalar(c.Name))
+	}
+	e := columnEntry(role, "", question+" Replace the list by one of its items.")
+	e.Kind, e.assumed, e.Value = Question, names[0], "["+strings.Join(names, ", ")+`, ""]`
+	return e
 }
 
 func (g *guesser) addColumnSQL(ownName, definition string) string {

@@ -1,6 +1,7 @@
 package suggest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -43,10 +44,17 @@ func parse(file string) (settings.Settings, error) {
 	return settings.ParseWith([]byte(file), settings.Overrides{URIFile: "uri", Brokers: []string{"kafka:9092"}})
 }
 
-func mappingOf(t *testing.T, table Table) settings.TableMapping {
+// mappingOf requires that only the given roles are asked about, and answers them with "".
+func mappingOf(t *testing.T, table Table, asked ...string) settings.TableMapping {
 	t.Helper()
 	s, err := Guess(table, "orders")
 	require.NoError(t, err)
+	require.Len(t, s.Open(), len(asked), s.YAML(Output{}))
+	for i, e := range s.Entries {
+		if slices.Contains(asked, strings.TrimPrefix(e.Key, "mapping.columns.")) {
+			s.Entries[i].Value = `""`
+		}
+	}
 	parsed, err := parse(s.YAML(Output{}))
 	require.NoError(t, err, s.YAML(Output{}))
 	return parsed.TableMapping()
@@ -68,11 +76,11 @@ func TestRolesOfOtherTables(t *testing.T) {
 	assert.Equal(t, []string{"SentTime", "relay_sent_at", "MessageId", "Body", "ContentType"}, []string{m.CreatedAt, m.SentAt, m.EventID, m.Payload, m.ContentType},
 		"a time that is NOT NULL is no mark")
 
-	m = mappingOf(t, table("id text!, invocation text, nextattempttime localtime, attempts int, blocked bool, processed bool, topic text!=''::text", "a|{}|-30|0|false|false|"))
+	m = mappingOf(t, table("id text!, invocation text, nextattempttime localtime, attempts int, blocked bool, processed bool, topic text!=''::text", "a|{}|-30|0|false|false|"), "key")
 	assert.Equal(t, []string{"invocation", "processed", "relay_attempts", "relay_next_attempt_at", "", ""},
 		[]string{m.Payload, m.SentAt, m.Attempts, m.NextAttemptAt, m.Topic, m.TopicTemplate}, "the application's counter and retry time stay its own")
 
-	m = mappingOf(t, table("id int!, event text!, data jsonb, metadata text, idempotency_key text, sent bool", "1|Placed|{}|a=b|x|-"))
+	m = mappingOf(t, table("id int!, event text!, data jsonb, metadata text, idempotency_key text, sent bool", "1|Placed|{}|a=b|x|-"), "key")
 	assert.Equal(t, []string{"data", "", ""}, []string{m.Payload, m.Headers, m.Key})
 
 	m = mappingOf(t, table("id int!, payload jsonb, created_at time!", `1|{"data":{},"metadata":{}}|5`))
@@ -94,25 +102,32 @@ func TestTablesOfPresetsNeedNoNewColumn(t *testing.T) {
 
 func TestVagueTopicColumnYieldsToTheGivenTopic(t *testing.T) {
 	const definition = "id int!, payload text, sent bool!, channel text!"
-	assert.Empty(t, mappingOf(t, table(definition, "1|x|true|mail")).Topic)
+	assert.Empty(t, mappingOf(t, table(definition, "1|x|true|mail"), "key").Topic)
 	assert.Equal(t, "channel", mappingOf(t, table(definition, "1|x|true|orders")).Topic)
 }
 
-func TestOnlyQueuesLoseTheirRows(t *testing.T) {
-	const queue = "id int!, payload text, created_at time!, retries int!"
-	for name, test := range map[string]struct {
-		table   Table
-		deletes bool
-	}{
-		"a queue":   {table(queue, "1|x|5|0"), true},
-		"old rows":  {table(queue, "1|x|90000|0"), false},
-		"a mark":    {table(queue + ", sent bool!"), false},
-		"no reader": {table("id int!, payload text"), false},
-	} {
-		s, err := Guess(test.table, "orders")
-		require.NoError(t, err)
-		assert.Equal(t, test.deletes, strings.Contains(s.YAML(Output{}), "policy: Delete"), name)
+func TestRowsAreKeptWithAWarning(t *testing.T) {
+	s, err := Guess(table("id int!, payload text, created_at time!, retries int!", "1|x|5|0"), "orders")
+	require.NoError(t, err)
+	assert.Regexp(t, `(?s)grows forever.*policy: Keep`, s.YAML(Output{}))
+}
+
+func TestRouteOfPresetIsAnnounced(t *testing.T) {
+	s, err := Guess(table("id uuid!, aggregatetype text!, aggregateid text!, payload text, sent bool!", "1|order|a|{}|true"), "orders")
+	require.NoError(t, err)
+	assert.Regexp(t, `(?s)ignores your topic orders.*topicFrom: {template: orders}`, s.Spec(settings.Settings{Topic: "orders"}, Output{}))
+	parsed, err := parse(s.YAML(Output{}) + "topicFrom: {template: orders}")
+	require.NoError(t, err)
+	assert.Equal(t, "orders", parsed.TableMapping().TopicTemplate)
+	assert.Empty(t, parsed.Mapping.Headers, "the router sends no content type")
+}
+
+func TestJSONInTextIsStated(t *testing.T) {
+	for payload, isJSON := range map[string]bool{" [1]": true, "-": true, "[" + strings.Repeat("1,", maxValueLength): true, "[x] y": false, "1": false} {
+		m := mappingOf(t, table("id int!, payload text, sent bool!", "1|{}|true", "2|"+payload+"|true"))
+		assert.Equal(t, isJSON, len(m.ConstantHeaders) == 1, payload)
 	}
+	assert.Empty(t, mappingOf(t, table("id int!, payload text, sent bool!, mime_type text", "1|{}|true|a/b")).ConstantHeaders)
 }
 
 func TestStatusValues(t *testing.T) {
@@ -121,7 +136,7 @@ func TestStatusValues(t *testing.T) {
 		"N Y":            table("id int!, payload text, sent_yn text!='N'::character varying", "1|x|Y"),
 		"Waiting Gone":   table("id int!, payload text, state text!, sent_at time", "1|x|Gone|5", "2|x|Waiting|-"),
 		"to_send sent":   table("id int!, payload text, step text!", "1|x|sent", "2|x|to_send"),
-		"NEW SENT DEAD":  table("id int!, payload text, status text!", "1|x|NEW", "2|x|SENT", "3|x|FAILED", "4|x|DEAD", "5|x|SENDING"),
+		"NEW SENT DEAD":  table("id int!, payload text, status text!", "1|x|NEW", "2|x|SENT", "4|x|DEAD", "5|x|SENDING"),
 		"false true":     table("id int!, payload text, sent bool!, available_at time!"),
 		"true false":     table("id int!, payload text, is_pending bool!"),
 		"it's new ended": table("id int!, payload text, status text!='it''s new'::text, sent_at time", "1|x|ended|5"),
@@ -130,6 +145,14 @@ func TestStatusValues(t *testing.T) {
 		assert.Equal(t, want, strings.TrimSpace(m.Ready+" "+m.Sent+" "+m.Failed))
 		assert.Empty(t, m.InProgress, "the application's claimed rows have no lease")
 	}
+}
+
+func TestSecondFailureStatusIsAskedAbout(t *testing.T) {
+	s, err := Guess(table("id int!, payload text, status text!", "1|x|NEW", "2|x|SENT", "3|x|FAILED", "4|x|DEAD"), "orders")
+	require.NoError(t, err)
+	require.Len(t, s.Open(), 1)
+	assert.Contains(t, s.Open()[0].Why, "try rows with FAILED again?")
+	assert.Equal(t, `{ready: "", inProgress: "", sent: SENT, failed: DEAD}`, s.Open()[0].Value)
 }
 
 func TestRiskyGuessesAreQuestions(t *testing.T) {
@@ -145,17 +168,17 @@ func TestRiskyGuessesAreQuestions(t *testing.T) {
 		"a status that is ignored": {"mapping.statuses", table("id int!, payload text, status text!='new'::text, sent_at time", "1|x|new|5", "2|x|sent|5")},
 		"NULL waits":               {"mapping.statuses", table("id int!, payload text, status text='new'::text", "1|x|-", "2|x|sent")},
 		"marks that disagree":      {"mapping.columns.sentAt", table("id int!, payload text, sent_at time, processed_at time", "1|x|-|5")},
-		"an unknown mark":          {"mapping.columns.sentAt", table("id int!, payload text, created_at time!, verschickt bool!, retries int", "1|x|5|true|0")},
+		"an unknown mark":          {"mapping.columns.sentAt", table("id int!, payload text, created_at time!, verschickt bool!, retries int, key text", "1|x|5|true|0|k")},
 		"old rows without a mark":  {"mapping.columns.sentAt", table("id int!, payload text, created_at time!", "1|x|90000")},
 		"a mark set by the insert": {"mapping.columns.sentAt", table("id int!, payload text, sent_time time", "1|x|5")},
 		"a mark that is never set": {"mapping.columns.sentAt", table("id int!, payload text, created_at time!, sent bool!", "1|x|90000|false")},
-		"a flag that is never set": {"mapping.statuses", table("id int!, payload text, created int!, sent int=0", "1|x|1700000000000|0")},
+		"a flag that is never set": {"mapping.statuses", table("id int!, payload text, created int!, sent int=0, key text", "1|x|1700000000000|0|k")},
 		"an optional due time":     {"mapping.columns.nextAttemptAt", table("id int!, payload text, sent bool!, deliver_at time", "1|x|false|-900")},
 		"no listener yet":          {"mapping.filter", table("id int!, payload text, subscriber text!")},
 		"PHP objects":              {"mapping.columns.payload", table("id int!, body text, sent bool!", `1|O:8:\"Envelope\":2:{}|false`)},
 		"several messages":         {"mapping.columns.payload", table("id int!, operations jsonb, sent bool!", `1|[{"Headers":{},"Body":"e30="}]|false`)},
 		"an envelope that is cut":  {"mapping.columns.payload", table("id int!, body text, sent bool!", `1|{"headers":{},"body":{"a":"bc|false`)},
-		"unknown names":            {"mapping.columns.payload", table("id int!, eins text, zwei text")},
+		"unknown names":            {"mapping.columns.payload", table("id int!, eins text, zwei text, key text")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, err := Guess(test.table, "orders")
@@ -197,7 +220,7 @@ func FuzzNamesAndValuesStayText(f *testing.F) {
 		if text == "" || len(text) > 50 || strings.ContainsRune(text, 0) || strings.ToValidUTF8(text, "") != text {
 			return // PostgreSQL has no such name.
 		}
-		described := table("id int!, payload text, sent bool!, listener text!, other int", "1|x|false|x|1")
+		described := table("id int!, payload text, sent bool!, listener text!, other real", "1|x|false|x|1")
 		described.Name, described.Columns[4].Name, described.Columns[3].Sample[0] = text, "other"+text, &text
 		s, err := Guess(described, "orders")
 		require.NoError(t, err)
@@ -222,7 +245,7 @@ func TestFlagsThatCouldLoseEventsAreAskedAbout(t *testing.T) {
 }
 
 func TestStatusOfSomethingElseYieldsToTheFlag(t *testing.T) {
-	m := mappingOf(t, table("id int!, payload text, status text!='created'::text, sent bool!=false", "1|x|completed|true", "2|x|completed|false"))
+	m := mappingOf(t, table("id int!, payload text, status text!='created'::text, sent bool!=false", "1|x|completed|true", "2|x|completed|false"), "key")
 	assert.Equal(t, []string{"", "sent"}, []string{m.Status, m.SentAt})
 }
 
@@ -244,6 +267,14 @@ func TestDoubtsInTheSample(t *testing.T) {
 		"an entity's id":      {column + "key", table(base+"sent bool!, parcel_id text", "1|x|true|a")},
 		"a correlation id":    {"", table(base+"sent bool!, correlation_id text", "1|x|true|a")},
 		"an empty best key":   {column + "key", table(base+"sent bool!, key text, aggregate_id text", "1|x|true|-|b")},
+		"a settlement's id":   {column + "key", table(base+"sent bool!, settlement_id text", "1|x|true|a")},
+		"any other name":      {column + "key", table(base+"status text!, sku text", "1|x|NEW|a", "2|x|SENT|b")},
+		"a decimal":           {column + "key", table(base + "account numeric")},
+		"empty keys":          {column + "key", table(base+"sent bool!, key text", "1|x|true|", "2|x|true|a")},
+		"a rare empty key":    {"", table(base+"sent bool!, key text", append(slices.Repeat([]string{"1|x|true|a"}, 20), "2|x|true|")...)},
+		"the topic as a type": {column + "topic", table(base+"sent bool!, event_type text", "1|x|true|orders")},
+		"an unused topic":     {column + "topic", table(base+"sent bool!, topic text, kind text", "1|x|true|-|orders")},
+		"topics that agree":   {"", table(base+"sent bool!, topic text, kind text", "1|x|true|orders|orders")},
 		"two payloads":        {column + "payload", table("id int!, body text, data text")},
 		"two event ids":       {column + "eventID", table(base + "event_id uuid!, message_id uuid!")},
 		"two headers":         {column + "headers", table(base + "properties json, attributes json")},
@@ -280,15 +311,13 @@ func TestDoubtsInTheSample(t *testing.T) {
 	}
 }
 
-func TestSpecKeepsRowsThatTheUserKeepsAndHintsAtRouting(t *testing.T) {
+func TestSpecKeepsRowsAndHintsAtRouting(t *testing.T) {
 	s, err := Guess(table("id int!, payload text, retries int, channel text", "1|x|0|mail"), "orders")
 	require.NoError(t, err)
 	present := settings.Settings{Topic: "orders"}
-	require.Contains(t, s.Spec(present, Output{}), "policy: Delete")
-	assert.Contains(t, s.KeepingAtLeast(settings.Retention{SentSeconds: 600, Statuses: []string{"4"}}).Spec(present, Output{}), "policy: Keep")
-	spec := s.KeepingAtLeast(settings.Retention{Policy: settings.RetentionKeep}).Spec(present, Output{})
+	spec := s.Spec(present, Output{})
 	assert.Contains(t, spec, "policy: Keep")
-	assert.NotContains(t, spec, "Delete")
+	assert.NotContains(t, spec, "policy: Delete")
 	assert.Contains(t, spec, "If channel holds each row's own topic")
 }
 

@@ -81,7 +81,7 @@ func (g *guesser) guessWithoutMark(s state) {
 	case len(possible) > 0:
 		g.askColumn("sentAt", own, fmt.Sprintf("Does one of these mark a published row: %s? Write its name. If none does, %s",
 			columnList(possible), answer))
-	case g.table.sampledRows() > 0 && hasHistory && !g.isQueue(s):
+	case g.table.sampledRows() > 0 && hasHistory:
 		g.askColumn("sentAt", own, "No column says which rows are published, and the table has rows that may be history. To go on, "+answer)
 	default:
 		g.mapOrAdd("sentAt", nil, "sent_at", "No column marks published rows, so relays publish every row and mark it here."+

@@ -70,8 +70,6 @@ var (
 	headerNames = nouns(`headers?`+encoded, `meta(?:data)?`+encoded,
 		`(?:trace|tracing)?context`+encoded+`|(?:properties|attributes)`+encoded)
 	topicNames = nouns(`(?:destination|target)?topic(?:name)?`, `destination(?:name|address)?`)
-	// referenceNames match the ids of an application's own entities, such as parcel_id.
-	referenceNames = words(`\w{3,}(?:id|key|number|ref|reference)`)
 	// routeNames match columns such as "channel", which hold the topic only in some tables.
 	routeNames = nouns(`(?:channel|stream|exchange)(?:name)?|routingkey|subject`)
 	bareName   = words(`name`)
@@ -109,7 +107,6 @@ var (
 	failedNames  = moments(`abandoned|discarded|dead(?:letter(?:ed)?)?`, `failed`)
 	leaseNames   = moments(`leased?(?:until|expires|expiry|end)`)
 	attemptNames = nouns(`(?:send|delivery|publish|completion)?attempts?(?:count)?`)
-	counterNames = words(`.*(?:attempt|retr(?:y|ies)|tries).*|(?:read|receive|delivery|failure)(?:ct|count)`)
 	errorNames   = nouns(`(?:last)?(?:error|exception|failure)(?:message|msg|text|reason|details?)?`)
 	tokenNames   = words(`claimtoken`)
 	// housekeepingNames are times and flags that say nothing of publication.

@@ -2,43 +2,25 @@ package suggest
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// guessRecord maps the payload, key, headers and topic of the Kafka record. It reports whether
-// records have a key that several events can share.
-func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) {
+// guessRecord maps the payload, key, headers and topic of the Kafka record. It returns the key's
+// column, or nil if none is named like one.
+func (g *guesser) guessRecord(topic string) (*Column, error) {
 	headers := cmp.Or(g.own("headers"), g.pick(headerNames, holdsHeaders))
 	key := cmp.Or(g.own("key"), g.pick(keyNames, serves("key")))
 	if err := g.guessPayload(headers, key); err != nil {
-		return false, err
+		return nil, err
 	}
-	// A payload that was only unquoted is no sign of an envelope, and its source needs no other role.
-	hasEnvelope := g.own("payload") != nil
-	if hasEnvelope {
-		source := g.take(g.free((*Column).isSerializedTwice))
-		hasEnvelope = source == nil
-	}
-	keyed = key != nil
-	switch references := g.free(g.refersToEntity); {
-	case key != nil:
-		g.mapColumn("key", key, "Named like a key or an aggregate's id. It chooses the partition.")
-	case hasEnvelope && !id.Rising:
-		g.mapColumn("key", id,
-			`No column looks like a key. Libraries that store envelopes commonly send the id that they drew; "" sends none.`)
-	case len(references) > 0:
-		keyed = true
-		g.add(Entry{
-			Key: "mapping.columns.key", Value: "[" + columnList(references) + `, ""]`, Kind: Question, assumed: scalar(references[0].Name),
-			Why: "Which column is the record's key, which chooses the partition? Replace the list by one of its items. " +
-				`With "", records have no key, so also remove any ordering.mode Key.`,
-		})
-	default:
-		g.add(columnEntry("key", "", "No column looks like a key, so records have none and are not ordered."))
+	if key != nil {
+		g.mapKey(key)
 	}
 	if headers != nil && !headers.isOwn() && headers.isSerializedTwice() {
 		g.askToUnquote("headers", headers, `To send none of these headers, write "".`)
@@ -50,13 +32,57 @@ func (g *guesser) guessRecord(id *Column, topic string) (keyed bool, err error) 
 	}
 	g.guessTopic(topic)
 	g.guessHeaderColumns()
-	return keyed, nil
+	return key, nil
 }
 
-// refersToEntity reports whether a column such as parcel_id may name what an event is about.
-func (g *guesser) refersToEntity(c *Column) bool {
-	hasOtherRole := g.isNamed(slices.Concat(idNames, eventIDNames, contextNames, recipientNames, housekeepingNames))(c)
-	return g.isNamed(referenceNames)(c) && serves("key")(c) && !c.isEmpty() && !c.Rising && !hasOtherRole
+const (
+	withoutKey = ` With "", records have no key, so also remove any ordering.mode Key.`
+	emptyKeys  = "Many rows have an empty %s. Those count as one key, so they share a partition, and one FAILED event can block them all."
+)
+
+// isOftenEmpty reports whether over a tenth of the sampled rows hold an empty string.
+func (c *Column) isOftenEmpty() bool {
+	return len(where(c.values(), func(v string) bool { return v == "" })) > len(c.Sample)/10
+}
+
+func (g *guesser) mapKey(c *Column) {
+	if !c.isOftenEmpty() {
+		g.mapColumn("key", c, "Named like a key or an aggregate's id. It chooses the partition.")
+		return
+	}
+	e := choiceOfColumns("key", fmt.Sprintf(emptyKeys, scalar(c.Name)), append([]*Column{c}, g.alternatives[c]...))
+	e.column, e.Why = c, e.Why+withoutKey
+	if !c.isOwn() && c.isText() {
+		e.Why += " To send only those rows without a key, run this, which rewrites the table, and suggest again."
+		e.SQL = []string{g.addColumnSQL("key", "text GENERATED ALWAYS AS (NULLIF("+c.sql()+", '')) STORED")}
+	}
+	g.add(e)
+}
+
+// askForKey asks if a column that could be the key is left without a role, and reports whether it
+// has asked. schema apply refuses such a table, and a guess of "" would turn that guard off.
+func (g *guesser) askForKey(id *Column) bool {
+	possible := g.free(func(c *Column) bool { return facts.MayBeKey(c.Type) && !g.isUnpacked(c) })
+	// Libraries that store envelopes commonly send the id that they drew.
+	hasEnvelope := g.own("payload") != nil && !slices.ContainsFunc(g.table.Columns, (*Column).isSerializedTwice)
+	if len(possible) == 0 && (!hasEnvelope || id.Rising) {
+		g.add(columnEntry("key", "", "No column is left that could be a key, so records have none and are not ordered."))
+		return false
+	}
+	e := choiceOfColumns("key", "Which column is the record's key, which chooses the partition?", append(possible, id))
+	e.Why += withoutKey
+	e.assumed = scalar(id.Name) // Any other column would escape the preview's search for an unmapped mark.
+	if empty := where(possible, (*Column).isOftenEmpty); len(empty) > 0 {
+		e.Why += " " + fmt.Sprintf(emptyKeys, columnList(empty))
+	}
+	g.add(e)
+	return true
+}
+
+// isUnpacked reports whether the column holds the documents from which relay_payload is generated.
+func (g *guesser) isUnpacked(c *Column) bool {
+	payload := g.own("payload")
+	return payload != nil && holdsDocuments(c) && strings.Contains(payload.Default, c.Name)
 }
 
 func holdsHeaders(c *Column) bool {
@@ -81,6 +107,7 @@ func (g *guesser) isDebezium() bool {
 func (g *guesser) guessPayload(headers, key *Column) error {
 	if c := g.own("payload"); c != nil {
 		g.mapColumn("payload", c, "Generated for relays. It is the record's value.")
+		g.take(g.free((*Column).isSerializedTwice)) // The source of an unquoted payload needs no other role.
 		return nil
 	}
 	// Fail if the best-named payload column has an unsupported type. The next best match could be
@@ -116,6 +143,14 @@ func holdsDocuments(c *Column) bool {
 	}
 	isObject := func(v string) bool { return strings.HasPrefix(v, "{") }
 	return c.isText() && slices.ContainsFunc(c.values(), isObject)
+}
+
+// holdsJSONAsText reports whether a text column has only JSON objects and arrays in the sample.
+func holdsJSONAsText(c *Column) bool {
+	return c.isText() && len(c.values()) > 0 && all(c.values(), func(v string) bool {
+		isCut := len(v) >= maxValueLength
+		return strings.IndexAny(strings.TrimSpace(v), "{[") == 0 && (isCut || json.Valid([]byte(v)))
+	})
 }
 
 func unsupportedPayload(c *Column) error {
@@ -155,6 +190,10 @@ func (g *guesser) guessHeaderColumns() {
 			name = standard
 		}
 		items = append(items, fmt.Sprintf("{name: %s, column: %s}", scalar(name), scalar(c.Name)))
+	}
+	derivesContentType := g.columnFor("content_type") == "" && !g.isDebezium()
+	if payload := g.table.column(g.columnFor("payload")); derivesContentType && holdsJSONAsText(payload) {
+		items = append(items, "{name: content-type, value: application/json}")
 	}
 	e := Entry{
 		Key: "mapping.headers", Value: "[" + strings.Join(items, ", ") + "]",

@@ -38,7 +38,7 @@ const PreviewAssumesPublish = "schema apply needs --existing-rows publish, which
 var keyOrder = strings.Fields(`topic template preset id eventID partitionKey sequence
 	mapping.columns.topic key payload mapping.columns.headers
 	contentType createdAt status sentAt attempts nextAttemptAt failedAt lastError leaseUntil claimToken generation
-	statuses headers filter contextColumn mode onFailed policy sentSeconds`)
+	statuses headers filter contextColumn mode onFailed policy`)
 
 func position(e Entry) int {
 	if i := slices.Index(keyOrder, e.Key); i >= 0 {
@@ -98,7 +98,9 @@ func (s Suggestion) writeIntroduction(d *document, o Output) {
 	if o.Resource {
 		d.comment("schema apply reads a settings file, which the same command prints without --resource.")
 	} else {
-		d.comment("Stop the table's old publisher. Then, with this file as relay.yaml:")
+		d.comment("With this file as relay.yaml, see what would change for consumers, while the table's old publisher still runs:")
+		d.code(`relayfleet compare --config relay.yaml --database-url "$DATABASE_URL" --brokers HOST:PORT`)
+		d.comment("Then stop the old publisher, and run:")
 		d.code(`relayfleet schema apply --config relay.yaml --database-url "$DATABASE_URL"`)
 		d.code(`relayfleet relay --config relay.yaml --database-url "$DATABASE_URL" --brokers HOST:PORT`)
 	}

@@ -58,6 +58,8 @@ func (s Suggestion) Spec(present settings.Settings, o Output) string {
 // knows the values.
 func writeNextSteps(d *document, o Output) {
 	d.line("")
+	d.comment("Do not apply the edit yet. First give it to compare --manifest, as in docs/guides/existing-tables.md, " +
+		"to see what would change for consumers. Then stop the table's old publisher, and apply it.")
 	if o.NeedsApply {
 		d.comment("The table lacks columns, indexes, grants or the wake-up trigger. To have a Job add them, the spec also needs:")
 		d.code("provision: {table: {ownerURIFrom: {secretKeyRef: {name: SECRET, key: uri}}}}")
@@ -67,6 +69,4 @@ func writeNextSteps(d *document, o Output) {
 		d.comment("Also set provision.table.existingRows. With the suggested fields, " +
 			"Publish sends the rows that sentAt does not mark as published. Skip marks them without sending them, even waiting events.")
 	}
-	d.comment("Stop the table's old publisher before you apply this. If the topic has records, " +
-		"first find its kafka.partitioner as in docs/guides/existing-tables.md, or keys may move to other partitions.")
 }

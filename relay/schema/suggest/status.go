@@ -25,8 +25,14 @@ func (g *guesser) guessStatus(s state, hasLease bool) statuses {
 	found := statusEvidence{column: c, state: s, g: g}
 	guessed := found.guess(hasLease)
 	e := Entry{Key: "mapping.statuses", Why: "Relays publish the rows that are ready."}
-	if doubt := found.doubt(guessed); doubt != "" {
-		e.Kind, e.Why = Question, doubt+" Write the value of a row that waits as ready, and that of a published row as sent."
+	doubt := found.doubt(guessed)
+	if retried := where(knownValues(c), func(v string) bool { return failedWords.match(v) && !guessed.has(v) }); len(retried) > 0 {
+		doubt += " Does the old publisher try rows with " + valueList(retried) + " again? " +
+			"Relays never send them, so give them the status of a waiting row once it has stopped."
+	}
+	if doubt != "" {
+		e.Kind, e.Why = Question, strings.TrimSpace(doubt)+
+			" Write the value of a row that waits as ready, and that of a published row as sent."
 		if values := knownValues(c); len(values) > 0 {
 			e.Why += " Found: " + valueList(values) + "."
 		}

@@ -3,7 +3,6 @@ package suggest
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
@@ -50,27 +49,6 @@ const (
 // Open returns the entries that need the user.
 func (s Suggestion) Open() []Entry {
 	return where(s.Entries, func(e Entry) bool { return e.Kind != Guessed })
-}
-
-// KeepingAtLeast returns the suggestion with a retention that deletes no row earlier than the
-// user's present one does.
-func (s Suggestion) KeepingAtLeast(present settings.Retention) Suggestion {
-	keep := Entry{Key: "retention.policy", Value: string(settings.RetentionKeep), Why: "Published rows stay."}
-	replace := func(prefix string, with Entry) {
-		s.Entries = append(where(s.Entries, func(e Entry) bool { return !strings.HasPrefix(e.Key, prefix) }), with)
-	}
-	switch {
-	case slices.ContainsFunc(s.Entries, func(e Entry) bool { return e.Key == keep.Key && e.Value == keep.Value }):
-	case present.Policy == settings.RetentionKeep:
-		replace("retention.", keep)
-	case len(present.Statuses) > 0:
-		keep.Why = "Published rows stay, because your retention.statuses may not fit this mapping."
-		replace("retention.", keep)
-	case present.SentSeconds > 0: // A guess never has more than the shortest valid time.
-		const key = "retention.sentSeconds"
-		replace(key, Entry{Key: key, Value: strconv.Itoa(present.SentSeconds), Why: "Published rows stay as long as they do at present."})
-	}
-	return s
 }
 
 // WithOrdering returns the suggestion with the user's ordering, if its mode is Table. Otherwise it

@@ -19,6 +19,10 @@ func holdsTopics(c *Column) bool {
 
 func (g *guesser) guessTopic(given string) {
 	c := cmp.Or(g.own("topic"), g.pick(topicNames, serves("topic_part"), holdsTopics))
+	if given != "" && g.isDebezium() {
+		g.note("Preset Debezium ignores your topic %s, and sends to outbox.event.<aggregatetype> unless you set topicFrom. "+
+			"To keep your topic, add topicFrom: {template: %[1]s}.", scalar(given))
+	}
 	if c == nil && g.isDebezium() {
 		g.taken[g.table.column("aggregatetype")] = true
 		return
@@ -38,7 +42,7 @@ func (g *guesser) guessTopic(given string) {
 		delete(g.taken, c)
 		c = nil
 	}
-	g.mapOrOmit("topic", c, "Each row seems to name its topic here. Rows with NULL go to the fleet's topic.")
+	g.mapTopic(c, given)
 	if given != "" {
 		if vague := g.candidates(slices.Concat(routeNames, bareName), serves("topic"), holdsTopics); c == nil && len(vague) > 0 {
 			g.note("If %s holds each row's own topic, write it as mapping.columns.topic.", scalar(vague[0].Name))
@@ -47,6 +51,27 @@ func (g *guesser) guessTopic(given string) {
 		return
 	}
 	g.add(Entry{Key: "topic", Value: scalar(""), Kind: Question, assumed: "unknown", Why: g.topicQuestion(c)})
+}
+
+// mapTopic maps the topic's column c, which may be nil. It asks if a further column holds the given
+// topic, because the old publisher may have routed by that one.
+func (g *guesser) mapTopic(c *Column, given string) {
+	possible := g.free(func(other *Column) bool {
+		addsNothing := c != nil && (c.isOwn() || g.agree(c, other))
+		return !addsNothing && serves("topic")(other) && slices.Contains(other.values(), given)
+	})
+	if given == "" || len(possible) == 0 {
+		g.mapOrOmit("topic", c, "Each row seems to name its topic here. Rows with NULL go to the fleet's topic.")
+		return
+	}
+	question := fmt.Sprintf(`Your topic also occurs in %s. Does a column name each row's topic? With "", all rows go to %s.`,
+		columnList(possible), scalar(given))
+	if c != nil {
+		possible = slices.Insert(possible, 0, c)
+	}
+	e := choiceOfColumns("topic", question, possible)
+	e.column = c
+	g.add(e)
 }
 
 // pickLikelyTopic picks a topic column with a vague name, such as "channel", or returns nil. If the
