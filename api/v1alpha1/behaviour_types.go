@@ -41,7 +41,7 @@ const (
 // Ordering configures the order of publication.
 type Ordering struct {
 	// mode is None (any order), Key (an event is never published before an earlier one with
-	// the same key) or Table (nor before any earlier one in its partition). Key requires a key
+	// the same key) or Table (or in the same partition). Key requires a key
 	// column, and Table requires claims by shard. Default: Key with claims by shard and a key
 	// column, otherwise None.
 	// +kubebuilder:validation:Enum=None;Key;Table

@@ -141,7 +141,8 @@ func (s *relayScope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 	case !known:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has sampled the backlog recently")
 	case halts && s.relay.Spec.OrdersTable():
-		set(metav1.ConditionTrue, conditions.ReasonEventsFailed, "some events are FAILED and block all later events: replay or discard them")
+		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
+			"some events are FAILED and block all later events: replay or discard them")
 	case halts && sample.Backlog.Blocked > 0:
 		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
 			"some events are FAILED and block later events with the same key: replay or discard them")

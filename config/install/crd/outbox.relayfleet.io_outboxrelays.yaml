@@ -2872,7 +2872,7 @@ spec:
                 == 0
             - message: 'ordering mode Table needs claims by shard, because one relay
                 must own all rows: use preset Queue'
-              rule: self.?ordering.?mode.orValue('') != 'Table' || self.?mapping.?preset.orValue('')
+              rule: self.?ordering.?mode.orValue('None') != 'Table' || self.?mapping.?preset.orValue('Relayfleet')
                 == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
           status:
@@ -5273,9 +5273,9 @@ spec:
                   mode:
                     description: 'mode is None (any order), Key (an event is never
                       published before an earlier one with the same key) or Table
-                      (nor before any earlier one in its partition). Key requires
-                      a key column, and Table requires claims by shard. Default: Key
-                      with claims by shard and a key column, otherwise None.'
+                      (or in the same partition). Key requires a key column, and Table
+                      requires claims by shard. Default: Key with claims by shard
+                      and a key column, otherwise None.'
                     enum:
                     - None
                     - Key
@@ -6874,7 +6874,7 @@ spec:
                 == 0
             - message: 'ordering mode Table needs claims by shard, because one relay
                 must own all rows: use preset Queue'
-              rule: self.?ordering.?mode.orValue('') != 'Table' || self.?mapping.?preset.orValue('')
+              rule: self.?ordering.?mode.orValue('None') != 'Table' || self.?mapping.?preset.orValue('Relayfleet')
                 == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
           status:

@@ -8,7 +8,7 @@ package v1alpha1
 // Ordering configures the order of publication.
 type OrderingApplyConfiguration struct {
 	// mode is None (any order), Key (an event is never published before an earlier one with
-	// the same key) or Table (nor before any earlier one in its partition). Key requires a key
+	// the same key) or Table (or in the same partition). Key requires a key
 	// column, and Table requires claims by shard. Default: Key with claims by shard and a key
 	// column, otherwise None.
 	Mode *string `json:"mode,omitempty"`
