@@ -44,6 +44,7 @@ func TestEarlierVersionRefusesTableOrder(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.Binary, f.Settings.Ordering.Mode = buildVersion(t, releases.WithSpares), settings.OrderTable
+	f.Settings.Fleet.UID = "" // Only a standalone relay exits. One of the operator stays idle.
 	output, err := f.publishOne()
 	require.Error(t, err)
 	require.Regexp(t, `ordering\.mode.*must be one of None, Key, not .*Table`, output)
