@@ -103,7 +103,9 @@ func TestTablesOfPresetsNeedNoNewColumn(t *testing.T) {
 func TestVagueTopicColumnYieldsToTheGivenTopic(t *testing.T) {
 	const definition = "id int!, payload text, sent bool!, channel text!"
 	assert.Empty(t, mappingOf(t, table(definition, "1|x|true|mail"), "key").Topic)
-	assert.Equal(t, "channel", mappingOf(t, table(definition, "1|x|true|orders")).Topic)
+	s, err := Guess(table(definition, "1|x|true|orders"), "orders")
+	require.NoError(t, err)
+	assert.Regexp(t, `(?s)ANSWER: Your topic also occurs in channel.*topic: \[channel, ""\]`, s.YAML(Output{}))
 }
 
 func TestRowsAreKeptWithAWarning(t *testing.T) {

@@ -27,8 +27,8 @@ func (g *guesser) guessTopic(given string) {
 		g.taken[g.table.column("aggregatetype")] = true
 		return
 	}
-	if c == nil {
-		c = g.pickLikelyTopic(given)
+	if c == nil && given == "" {
+		c = g.pickLikelyTopic()
 	}
 	// A template needs no fallback topic, but works only if every row names its topic.
 	isAlwaysFilled := c != nil && (c.NotNull || c.isOwn())
@@ -74,14 +74,9 @@ func (g *guesser) mapTopic(c *Column, given string) {
 	g.add(e)
 }
 
-// pickLikelyTopic picks a topic column with a vague name, such as "channel", or returns nil. If the
-// user has given a topic, a sampled row must contain it. Otherwise a column called "name" counts
-// only if no column holds the event's type, and it holds no class names.
-func (g *guesser) pickLikelyTopic(given string) *Column {
-	if given != "" {
-		hasGivenTopic := func(c *Column) bool { return slices.Contains(c.values(), given) }
-		return g.pick(slices.Concat(routeNames, bareName), serves("topic"), holdsTopics, hasGivenTopic)
-	}
+// pickLikelyTopic picks a topic column with a vague name, such as "channel", or returns nil. A
+// column called "name" counts only if no column holds the event's type.
+func (g *guesser) pickLikelyTopic() *Column {
 	if c := g.pick(routeNames, serves("topic"), holdsTopics); c != nil || len(g.candidates(typeNames)) > 0 {
 		return c
 	}
