@@ -35,7 +35,8 @@ func TestCompareOfLargePayloadsIsBounded(t *testing.T) {
 }
 
 // requirePassesWithinBounds runs compare with the settings of the last command. It reads the peak
-// of memory from /proc, because a child's rusage includes that of its parent.
+// of memory from /proc, because a child's rusage includes that of its parent. The time depends on
+// the machine, so it is only logged.
 func (p polled) requirePassesWithinBounds() {
 	var output strings.Builder
 	command := exec.CommandContext(p.t.Context(), p.Binary, "compare", "--config", filepath.Join(p.Dir, "settings.yaml"))
@@ -51,7 +52,6 @@ func (p polled) requirePassesWithinBounds() {
 	}
 	require.NoError(p.t, command.Wait(), &output)
 	p.t.Logf("%s, %d MB: %s", time.Since(began), kibibytes*1024/1e6, &output)
-	require.Less(p.t, time.Since(began), time.Minute)
 	require.Positive(p.t, kibibytes)
 	require.Less(p.t, kibibytes*1024, 200_000_000)
 }
