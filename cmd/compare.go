@@ -98,6 +98,10 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 		if len(t.AddedHeaders) > 0 {
 			line("  relays would add the headers %s", strings.Join(t.AddedHeaders, ", "))
 		}
+		if t.SecondRecords > 0 {
+			line("  check that the publisher sends only one record for a row, as relays do: %s the content of a compared row",
+				counted(t.SecondRecords, "different record also has", "different records also have"))
+		}
 		if t.MayBeCompacted {
 			line("  the topic may be compacted, so check for yourself that the publisher uses no other topic")
 		}

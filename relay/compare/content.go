@@ -137,15 +137,20 @@ func (t *Topic) withoutAddedHeaders(differences []Difference) (others []Differen
 	return others
 }
 
-// addMatches counts the chosen records. If one record equals a row's, another that differs is no
-// match: it comes from a row with the same payload that is deleted, too old or not yet marked.
+// addMatches counts the chosen records. If one record equals a row's, another that differs is left
+// for the user to judge: it may come from a row with the same payload that is deleted, too old or
+// not yet marked, or from a publisher that sends several records for each row.
 func (t *reading) addMatches() {
 	hasEqual := map[*row]bool{}
 	for _, m := range t.matches {
 		hasEqual[m.row] = hasEqual[m.row] || (m.example != nil && m.differences == nil)
 	}
 	for _, m := range slices.Backward(t.matches) {
-		if m.example != nil && (m.differences == nil || !hasEqual[m.row]) {
+		switch {
+		case m.example == nil:
+		case m.differences != nil && hasEqual[m.row]:
+			t.SecondRecords++
+		default:
 			t.WithoutID--
 			t.ByContent++
 			t.add(*m.example, m.differences)

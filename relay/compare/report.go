@@ -38,6 +38,8 @@ type Topic struct {
 	ByContent int `json:"byContent,omitempty"`
 	// AddedHeaders names the headers that relays would add to those records, which is no difference.
 	AddedHeaders []string `json:"addedHeaders,omitempty"`
+	// SecondRecords counts those of WithoutID that differ from a row that another record equals.
+	SecondRecords int `json:"secondRecords,omitempty"`
 	// Lacking counts the published rows without a record, unless the topic MayBeCompacted.
 	Lacking        int  `json:"lacking,omitempty"`
 	MayBeCompacted bool `json:"mayBeCompacted,omitempty"`

@@ -87,6 +87,18 @@ func TestCompareByContentConfirmsOnlyTheRightMapping(t *testing.T) {
 		"key (null); headers id; value with the members iban, n, total\n", "partitioner: unknown", "relays would send none")
 }
 
+func TestCompareMentionsASecondRecordForARow(t *testing.T) {
+	t.Parallel()
+	p := newPolled(t, markedByFlag)
+	p.write(1, 5)
+	p.poll("payload", "true")
+	p.poll("payload", "n = 1") // A repeat is no second record.
+	p.poll("json_build_object('audit', payload)", "n > 2")
+	output, err := p.runCommand("compare")
+	require.NoError(t, err, output)
+	require.Contains(t, output, "as relays do: 3 different records also have the content of a compared row")
+}
+
 func TestCompareFindsPublishedRowsThatTheTopicLacks(t *testing.T) {
 	t.Parallel()
 	for mark, waiting := range map[string]string{
