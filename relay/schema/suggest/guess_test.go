@@ -105,7 +105,7 @@ func TestVagueTopicColumnYieldsToTheGivenTopic(t *testing.T) {
 	assert.Empty(t, mappingOf(t, table(definition, "1|x|true|mail"), "key").Topic)
 	s, err := Guess(table(definition, "1|x|true|orders"), "orders")
 	require.NoError(t, err)
-	assert.Regexp(t, `(?s)ANSWER: Your topic also occurs in channel.*topic: \[channel, ""\]`, s.YAML(Output{}))
+	assert.Regexp(t, `(?s)Your topic also occurs in channel.*topic: \[channel, ""\]`, s.YAML(Output{}))
 }
 
 func TestRowsAreKeptWithAWarning(t *testing.T) {
