@@ -23,3 +23,14 @@ func testStatedContentType(u *user) {
 		"k [7] content-type=application/cloudevents+json contentType=application/cloudevents+json",
 	}, u.recordsWithout("event-id", "row-id", "created-at", "ce_specversion", "ce_id", "ce_source", "ce_time"))
 }
+
+// A binary payload has no derived content type for the row's to replace.
+func testStatedContentTypeOfBytes(u *user) {
+	u.sql(`CREATE TABLE outbox (id serial PRIMARY KEY, key text, payload bytea, headers jsonb, sent bool);
+		INSERT INTO outbox (key, payload, headers) VALUES ('k', '1', NULL), ('k', '2', '{"content-type": "a/row"}')`)
+	u.suggest("--topic", "orders")
+	u.edit("  headers: [{name: content-type, value: a/constant}]")
+	u.run(apply)
+	u.run(drain)
+	assert.Equal(u.t, []string{"k 1 content-type=a/constant", "k 2 content-type=a/row"}, u.recordsWithout("event-id", "row-id", "created-at"))
+}

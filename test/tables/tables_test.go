@@ -90,7 +90,8 @@ func TestExistingTables(t *testing.T) {
 		"fields for the spec": testFieldsForTheSpec, "state with data": testStateWithDataIsNotPrinted,
 		"result names the obstacle": testJobResultNamesTheObstacle, "retention is not shortened": testRetentionIsNotShortened,
 		"marking up to a point": testMarkingUpToAPoint, "only SELECT": testReaderPublishesNothing, "content type": testStatedContentType,
-		"empty keys": testEmptyKeys, "long key": testLongKey, "comparison": testComparisonBeforeTheSwitch,
+		"content type of bytes": testStatedContentTypeOfBytes,
+		"empty keys":            testEmptyKeys, "long key": testLongKey, "comparison": testComparisonBeforeTheSwitch,
 	}
 	for _, columnType := range effort.EveryNth(4, []string{"bytea", "text", "json", "jsonb"}) {
 		tests["recipes for "+columnType] = func(u *user) { testRecipesTakeAnyPayload(u, columnType) }

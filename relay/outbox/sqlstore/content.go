@@ -73,18 +73,21 @@ func (r *Content) Event(m *outbox.Mapping, types *event.ColumnTypes, now time.Ti
 }
 
 // contentTypeOf prefers a content type that a header states to one that is derived from the
-// payload's column. The first header counts, so that a row can override a constant of the mapping.
+// payload's column.
 func (r *Content) contentTypeOf(m *outbox.Mapping, headers []event.Header) string {
 	isDerived := m.ContentType == "" && r.contentType.Valid
-	for _, h := range headers {
-		if isDerived && len(h.Value) > 0 && strings.EqualFold(h.Key, "content-type") {
-			return string(h.Value)
-		}
+	if i := slices.IndexFunc(headers, statesContentType); isDerived && i >= 0 {
+		return string(headers[i].Value)
 	}
 	return r.contentType.String
 }
 
-// withColumns adds the headers that the mapping takes from columns and constants.
+func statesContentType(h event.Header) bool {
+	return len(h.Value) > 0 && strings.EqualFold(h.Key, "content-type")
+}
+
+// withColumns adds the headers that the mapping takes from columns and constants. A row's content
+// type overrides a constant one.
 func (r *Content) withColumns(m *outbox.Mapping, headers []event.Header) []event.Header {
 	for i, h := range m.HeaderColumns {
 		if value := r.extra[i]; value.Valid {
@@ -92,7 +95,10 @@ func (r *Content) withColumns(m *outbox.Mapping, headers []event.Header) []event
 		}
 	}
 	for _, h := range m.ConstantHeaders {
-		headers = append(headers, event.Header{Key: h.Name, Value: []byte(h.Value)})
+		constant := event.Header{Key: h.Name, Value: []byte(h.Value)}
+		if !statesContentType(constant) || !slices.ContainsFunc(headers, statesContentType) {
+			headers = append(headers, constant)
+		}
 	}
 	return headers
 }
