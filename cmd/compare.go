@@ -90,23 +90,24 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 	}
 	var text strings.Builder
 	line := func(format string, args ...any) { text.WriteString(printable(fmt.Sprintf(format, args...)) + "\n") }
+	var unchecked int
 	for _, t := range r.Topics {
 		line("%s: %s", t.Name, summarizeTopic(t))
 		if t.Partitioning != nil {
-			line("  partitioner: %s", summarizePartitioning(t.Partitioning))
+			line("  partitioner: %s", summarizePartitioning(t.Partitioning, t.Compared > 0))
 		}
 		if len(t.AddedHeaders) > 0 {
 			line("  relays would add the headers %s", strings.Join(t.AddedHeaders, ", "))
 		}
-		if t.SecondRecords > 0 {
-			line("  check that the publisher sends only one record for a row, as relays do: %s the content of a compared row",
-				counted(t.SecondRecords, "different record also has", "different records also have"))
-		}
 		if t.MayBeCompacted {
 			line("  the topic may be compacted, so check for yourself that the publisher uses no other topic")
 		}
+		if t.WithoutMark {
+			line("  no row is marked as published, so check for yourself that the publisher uses no other topic")
+		}
 		if t.Sample != nil {
-			line("  no record matches a row, so judge for yourself whether these two events have the same form:")
+			unchecked += t.Records - t.Compared
+			line("  a record without a row cannot be checked, so judge for yourself whether these two events have the same form:")
 			line("    in topic:    %s", t.Sample.InTopic)
 			line("    from relay:  %s", t.Sample.FromRelay)
 		}
@@ -127,13 +128,17 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 		}
 	}
 	if r.Err() == nil {
-		line("no difference in %s", counted(r.Compared, "compared record", "compared records"))
+		verdict := "no difference in " + counted(r.Compared, "compared record", "compared records")
+		if unchecked > 0 {
+			verdict += fmt.Sprintf(", but %d could not be checked", unchecked)
+		}
+		line("%s", verdict)
 	}
 	_, err := io.WriteString(w, text.String())
 	return err
 }
 
-func summarizePartitioning(p *compare.Partitioning) string {
+func summarizePartitioning(p *compare.Partitioning, areKeysCompared bool) string {
 	var counts []string
 	for _, fit := range p.Fits {
 		counts = append(counts, fmt.Sprintf("%s %d", fit.Partitioner, fit.Keys))
@@ -148,6 +153,8 @@ func summarizePartitioning(p *compare.Partitioning) string {
 		verdict = "too few keys to be sure"
 	case p.WouldMatch != "":
 		verdict = fmt.Sprintf("%s fits, but relays would use %s", fitting[0], p.Configured)
+	case !areKeysCompared:
+		verdict = fmt.Sprintf("%s fits, and relays would use it, provided that they send the same keys", p.Configured)
 	default:
 		verdict = fmt.Sprintf("%s fits, and relays would use it", p.Configured)
 	}
@@ -173,7 +180,9 @@ func summarizeTopic(t compare.Topic) string {
 	if t.WithoutRow > 0 {
 		summary += fmt.Sprintf("; %d without a row", t.WithoutRow)
 	}
-	if t.WithoutID > 0 {
+	if t.WithoutID > 0 && t.ByContent > 0 {
+		summary += fmt.Sprintf("; %d without a single matching row", t.WithoutID)
+	} else if t.WithoutID > 0 {
 		summary += fmt.Sprintf("; %d without an id header", t.WithoutID)
 	}
 	return summary

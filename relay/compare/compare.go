@@ -145,9 +145,6 @@ func (c *comparison) compareRecords(ctx context.Context, topic *reading, records
 	}
 	last := records[len(records)-1]
 	topic.chosen[last.Partition] = offsets{records[0].Offset, last.Offset + 1}
-	if !last.Time.Before(topic.newestTime) {
-		topic.newest, topic.newestTime = c.describe(last), last.Time
-	}
 	ids := make([]string, len(records))
 	for i, r := range records {
 		ids[i] = c.eventID(r)

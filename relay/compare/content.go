@@ -30,9 +30,9 @@ type reading struct {
 	partitions []int32
 	// chosen has the offsets of the records to compare, by partition.
 	chosen map[int32]offsets
-	// newest describes the record with the latest timestamp, newestTime.
-	newest     string
-	newestTime time.Time
+	// unchecked describes the latest of those that could not be compared, from uncheckedTime.
+	unchecked     string
+	uncheckedTime time.Time
 
 	matches []match
 	// completeAfter is the timestamp after which the second pass has read all records of every
@@ -45,16 +45,18 @@ type reading struct {
 
 type offsets struct{ start, end int64 }
 
-// match is a record that only one row fits. Only a chosen one has an example and differences.
+// match is a record that only one row fits. Only a chosen one has an example and differences, and
+// only one that differs has a description.
 type match struct {
 	row         *row
 	time        time.Time
 	example     *Example
 	differences []Difference
+	description string
 }
 
-// compareByContent compares the records without an id header, and samples the topics in which
-// nothing matches.
+// compareByContent compares the records without an id header, and shows one of those that
+// match no row.
 func (c *comparison) compareByContent(ctx context.Context, topics []*reading) error {
 	recent, err := c.Table.Newest(ctx, maxRows, maxRowBytes)
 	if err != nil {
@@ -79,9 +81,10 @@ func (c *comparison) compareByContent(ctx context.Context, topics []*reading) er
 			}
 		}
 		t.addMatches()
-		if t.Records > 0 && t.Compared == 0 {
-			t.Sample = &Sample{InTopic: t.newest, FromRelay: c.sampleRow(ctx, t, rows)}
+		if t.unchecked != "" && (t.Compared == 0 || t.ByContent > 0) {
+			t.Sample = &Sample{InTopic: t.unchecked, FromRelay: c.sampleRow(ctx, t, rows)}
 		}
+		t.WithoutMark = t.ByContent > 0 && !rows[0].IsPublished
 		matches = append(matches, t.matches...)
 	}
 	if seeksLacking && slices.ContainsFunc(topics, func(t *reading) bool { return t.ByContent > 0 }) {
@@ -107,14 +110,22 @@ func (c *comparison) matchPartition(ctx context.Context, t *reading, partition i
 		if i := slices.IndexFunc(rows, func(r *row) bool { return r.isLacking }); i >= 0 {
 			rows[i].isLacking = false
 		}
+		isChosen := r.Offset >= chosen.start && r.Offset < chosen.end
+		isComparable := len(rows) == 1 && c.eventID(r) == ""
+		if isChosen && !isComparable && (t.Compared == 0 || c.eventID(r) == "") {
+			t.noteUnchecked(c.describe(r), r.Time)
+		}
 		if len(rows) != 1 {
 			return nil
 		}
 		m := match{row: rows[0], time: r.Time}
-		if r.Offset >= chosen.start && r.Offset < chosen.end && c.eventID(r) == "" {
+		if isChosen && isComparable {
 			m.example = &Example{ID: m.row.ID, Partition: partition, Offset: r.Offset}
 			m.differences, err = c.differences(ctx, r, m.row.Event, t.partitions)
 			m.differences = t.withoutAddedHeaders(m.differences)
+		}
+		if m.differences != nil {
+			m.description = c.describe(r)
 		}
 		t.matches = append(t.matches, m)
 		return err
@@ -123,6 +134,12 @@ func (c *comparison) matchPartition(ctx context.Context, t *reading, partition i
 		t.emptied = append(t.emptied, partition, event.AnyPartition)
 	}
 	return err
+}
+
+func (t *reading) noteUnchecked(description string, at time.Time) {
+	if !at.Before(t.uncheckedTime) {
+		t.unchecked, t.uncheckedTime = description, at
+	}
 }
 
 // withoutAddedHeaders moves the headers that only relays send to AddedHeaders.
@@ -149,7 +166,7 @@ func (t *reading) addMatches() {
 		switch {
 		case m.example == nil:
 		case m.differences != nil && hasEqual[m.row]:
-			t.SecondRecords++
+			t.noteUnchecked(m.description, m.time)
 		default:
 			t.WithoutID--
 			t.ByContent++

@@ -38,16 +38,16 @@ type Topic struct {
 	ByContent int `json:"byContent,omitempty"`
 	// AddedHeaders names the headers that relays would add to those records, which is no difference.
 	AddedHeaders []string `json:"addedHeaders,omitempty"`
-	// SecondRecords counts those of WithoutID that differ from a row that another record equals.
-	SecondRecords int `json:"secondRecords,omitempty"`
-	// Lacking counts the published rows without a record, unless the topic MayBeCompacted.
+	// Lacking counts the published rows without a record, unless the topic MayBeCompacted or the
+	// table is WithoutMark, which means that it marks no row as published.
 	Lacking        int  `json:"lacking,omitempty"`
 	MayBeCompacted bool `json:"mayBeCompacted,omitempty"`
-	// Sample is set if the topic has records, and none was compared.
+	WithoutMark    bool `json:"withoutMark,omitempty"`
+	// Sample is set if the topic has records and none was compared, or if only some match by content.
 	Sample *Sample `json:"sample,omitempty"`
 }
 
-// Sample describes a topic's newest record, and one that relays would make of an unrelated row.
+// Sample describes a topic's newest record without a row, and one that relays would make of any row.
 type Sample struct {
 	InTopic   string `json:"inTopic"`
 	FromRelay string `json:"fromRelay"`
@@ -161,7 +161,7 @@ func (r Report) Err() error {
 		failures = append(failures, errors.New(nothing+": no record has an id header, or the content of exactly one row"))
 	case r.Compared == 0:
 		failures = append(failures, errors.New(nothing+": no record has the id of a row; "+
-			"compare after new events are published, and before their rows are deleted"))
+			"check mapping.columns.eventID, and compare after new events are published, and before their rows are deleted"))
 	}
 	return errors.Join(failures...)
 }

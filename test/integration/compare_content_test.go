@@ -78,7 +78,7 @@ func TestCompareByContentConfirmsOnlyTheRightMapping(t *testing.T) {
 		"  mapping: {columns: {eventID: id, sequence: seq, topic: '', headers: '', key: aggregateid, payload: value}}\r\n")
 	output, err := edited.CombinedOutput()
 	require.NoError(t, err, string(output))
-	require.Contains(t, string(output), "28 compared, 0 different; 28 matched by content; 3 without an id header\n  partitioner: Murmur2 fits")
+	require.Contains(t, string(output), "28 compared, 0 different; 28 matched by content; 3 without a single matching row\n  partitioner: Murmur2 fits")
 
 	p.exec("DELETE FROM outboxevent")
 	p.write(31, 31)
@@ -87,16 +87,29 @@ func TestCompareByContentConfirmsOnlyTheRightMapping(t *testing.T) {
 		"key (null); headers id; value with the members iban, n, total\n", "partitioner: unknown", "relays would send none")
 }
 
-func TestCompareMentionsASecondRecordForARow(t *testing.T) {
+func TestCompareSaysWhatItCouldNotCheck(t *testing.T) {
 	t.Parallel()
 	p := newPolled(t, markedByFlag)
+	passes := func() string {
+		output, err := p.runCommand("compare")
+		require.NoError(t, err, output)
+		return output
+	}
 	p.write(1, 5)
 	p.poll("payload", "true")
-	p.poll("payload", "n = 1") // A repeat is no second record.
+	p.poll("payload", "n = 1")
+	require.NotRegexp(t, "yourself|could not", passes(), "a repeated record is compared too")
+
 	p.poll("json_build_object('audit', payload)", "n > 2")
-	output, err := p.runCommand("compare")
-	require.NoError(t, err, output)
-	require.Contains(t, output, "as relays do: 3 different records also have the content of a compared row")
+	require.Regexp(t, `(?s)judge for yourself.*with the members audit\n.*in 6 compared records, but 3 could not be checked`, passes())
+
+	p.write(6, 6)
+	p.exec("UPDATE outboxevent SET payload = '{}' WHERE n = 6")
+	p.poll("'deleted'", "n = 6")
+	require.Regexp(t, `(?s)key k6; headers \(none\); value \(7 bytes\).*but 4 could not be checked`, passes())
+
+	p.exec("ALTER TABLE outboxevent DROP sent_at")
+	require.Contains(t, passes(), "no row is marked as published, so check for yourself")
 }
 
 func TestCompareFindsPublishedRowsThatTheTopicLacks(t *testing.T) {
