@@ -37,7 +37,8 @@ func failedRowNotes(ctx context.Context, db *facts.Session, f facts.Facts) []str
 	}
 	// The command cannot name the present time: rows without a time of failure get one from Apply.
 	return []string{"FAILED rows block " + effect + ". " +
-		"Once the table is prepared, `relayfleet failed discard --config FILE --database-url URL " +
+		"If the old publisher would have tried them again, make them waiting rows before relays start. " +
+		"Otherwise, once the table is prepared, `relayfleet failed discard --config FILE --database-url URL " +
 		"--failed-before $(date -u +%FT%TZ) --reason TEXT --execute` " +
 		"or `kubectl relayfleet discard` moves them all to the audit table. With replay in place of discard, they are published late. " +
 		"With ordering.onFailed: Skip, they stay, and block nothing"}

@@ -116,8 +116,13 @@ func testRecipesTakeAnyPayload(u *user, columnType string) {
 			database.Exec(u.t, u.db, `INSERT INTO "OutboxEvent" (event_type, payload) VALUES ('Placed', `+value+`)`, []byte(payload))
 		}
 	}
+	kindType := "kind" // An enum has no immutable cast to text.
+	if columnType == "text" {
+		kindType = "text"
+	}
 	u.sql(`ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC, CURRENT_USER;
-		CREATE TABLE "OutboxEvent" (id serial PRIMARY KEY, event_type text, sent bool, payload ` + columnType + `)`)
+		CREATE TYPE kind AS ENUM ('Placed');
+		CREATE TABLE "OutboxEvent" (id serial PRIMARY KEY, event_type ` + kindType + `, sent bool, payload ` + columnType + `)`)
 	insert()
 	u.sql(recipes)
 	insert()

@@ -73,7 +73,8 @@ func (g *guesser) requireStatus(s state) statuses {
 			"If the rows with that time are published already, set their %sstatus to SENT. Then suggest again.",
 			scalar(s.mark.Name), ownPrefix)
 	case s.mark != nil:
-		e.Why += " Stop the old publisher first. Leave out the UPDATE if " + scalar(s.mark.Name) + " only means that a row is claimed."
+		e.Why += " Compare first, and run this only once the old publisher has stopped. " +
+			"Leave out the UPDATE if " + scalar(s.mark.Name) + " only means that a row is claimed."
 		e.SQL = []string{fmt.Sprintf("BEGIN; %s UPDATE %s SET %sstatus = 'SENT' WHERE %s IS NOT NULL; COMMIT;",
 			e.SQL[0], g.table.SQL(), ownPrefix, s.mark.sql())}
 	default:
