@@ -20,6 +20,8 @@ func TestComparisonWithAutoscalers(t *testing.T) {
 	t.Parallel()
 	var table strings.Builder
 	table.WriteString("| load | Relayfleet | KEDA's rule on rows | autoscaler on the age |\n| --- | --- | --- | --- |\n")
+	const withFailedSamples = "the same, with a failed sample every two minutes"
+	var previousCells string
 	for _, c := range []struct {
 		name string
 		scenario
@@ -28,16 +30,21 @@ func TestComparisonWithAutoscalers(t *testing.T) {
 		{"a burst of 20,000 rows", scenario{arrivals: constant(40), burst: map[int]float64{600: 20_000}, startUp: 20}, limits{2.4, 140, 8, 1}},
 		{"a burst of 600,000 rows", scenario{arrivals: constant(4), burst: burstOf(600_000), blocked: 1, perRelay: linkRate, startUp: 10}, limits{2.4, 140, 8, 1}},
 		{"a database at its limit", databaseAtItsLimit(gaps{}), limits{30.6, 260, 8, 1}},
-		{"the same, with a failed sample every two minutes", databaseAtItsLimit(gaps{failedSample, [2]int{720, simulatedTime}, 120, simulatedPoll}), limits{30.6, 260, 8, 1}},
+		{withFailedSamples, databaseAtItsLimit(gaps{failedSample, [2]int{720, simulatedTime}, 120, simulatedPoll}), limits{30.6, 260, 8, 1}},
 	} {
 		ours := simulate(c.scenario, newRelayfleet())
 		c.limits.check(t, c.name, ours)
-		table.WriteString("| " + c.name)
+		var cells strings.Builder
 		for _, o := range []outcome{ours, simulate(c.scenario, &rowsHPA{}), simulate(c.scenario, &ageHPA{})} {
 			assert.LessOrEqual(t, ours.relayMinutes, o.relayMinutes, c.name)
-			fmt.Fprintf(&table, " | %.1f, %.0f", o.minutesOver, o.relayMinutes)
+			fmt.Fprintf(&cells, " | %.1f, %.0f", o.minutesOver, o.relayMinutes)
 		}
-		table.WriteString(" |\n")
+		if c.name == withFailedSamples {
+			assert.Equal(t, previousCells, cells.String(), "the manual says that failed samples change no figure")
+			continue
+		}
+		previousCells = cells.String()
+		fmt.Fprintf(&table, "| %s%s |\n", c.name, previousCells)
 	}
 	t.Log("\n" + table.String())
 	page, err := os.ReadFile("../../docs/guides/scaling.md")
