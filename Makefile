@@ -56,8 +56,16 @@ release: ## Build, sign and publish a release: VERSION=v0.1.0; see docs/contribu
 ##@ Check
 
 .PHONY: test
-test: ## Run all tests against real services, which it downloads and starts; E2E=0 leaves the cluster out
-	@hack/test
+test: ## Run the tests that need no server, and show every invariant on real servers, which it downloads and starts
+	@hack/test core
+
+.PHONY: test-rest
+test-rest: ## Run the tests that `make test` leaves out; they need root or Docker, unless E2E=0 leaves the cluster out
+	@hack/test rest
+
+.PHONY: test-all
+test-all: ## Run the tests of `make test` and `make test-rest` together
+	@hack/test all
 
 .PHONY: test-unit
 test-unit: ## Run the tests that need only Go; the others skip

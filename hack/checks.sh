@@ -45,7 +45,7 @@ exactly_once/selftest() {
 	slow_tests
 }
 
-# More and longer random histories than in `make test`.
+# More and longer random histories than in `make test-all`.
 order/histories() {
 	named_tests ./test/lab TestRandomHistories -rapid.checks 200 -rapid.steps 60
 	RELAYFLEET_TEST_FULL=1 named_tests ./test/lab 'TestOneHistory TestRandomShardHistories' -count 5
@@ -195,7 +195,7 @@ manual/make_targets() {
 	make image cluster
 	hack/cluster/cluster load dist/relayfleet.tar
 	make cluster-down
-	E2E=0 hack/test -v -run '^TestLinksResolve$' | grep -e '^--- PASS: TestLinksResolve ('
+	hack/test ./test/docs -v -run '^TestLinksResolve$' | grep -e '^--- PASS: TestLinksResolve ('
 }
 
 # The tests must catch each injected defect. Most of the time goes into compiling our packages again for each.

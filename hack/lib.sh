@@ -148,7 +148,15 @@ install_service_tools() {
 	if may_install; then install_packages "${packages[@]}"; fi
 }
 
-# install_test_programs installs the programs that `make test` runs and hack/fetch does not have, or prints one command for all of them.
+# install_core_programs installs the programs that `make test` needs, or prints one command for all of them.
+install_core_programs() {
+	local packages
+	mapfile -t packages < <(missing_service_tools)
+	has micromamba || has curl || packages+=(curl)
+	install_packages "${packages[@]}"
+}
+
+# install_test_programs installs the programs that `make test-all` runs and hack/fetch does not have, or prints one command for all of them.
 install_test_programs() {
 	local packages
 	mapfile -t packages < <(missing_service_tools)

@@ -48,7 +48,8 @@ func TestMissingPackagesAreNamedInOneCommandBeforeCompiling(t *testing.T) {
 	c.fake("bin/docker", "exit 0")
 	require.NoError(t, os.Remove(c.path("bin/curl")))
 	const install = "sudo apt-get install --no-install-recommends "
-	c.fails("make test", install+"npm default-jre-headless maven curl kcat openssl postgresql-client")
+	c.fails("make test", install+"npm default-jre-headless maven curl\n")
+	c.fails("make test-all", install+"npm default-jre-headless maven curl kcat openssl postgresql-client")
 	c.fails("make demo", install+"curl npm\n")
 	require.NoFileExists(t, c.path("compiled"))
 }

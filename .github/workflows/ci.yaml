@@ -55,6 +55,7 @@ jobs:
         include:
         - {target: lint, script: hack/lint}
         - {target: test, script: hack/test}
+        - {target: test-rest, script: hack/test}
         - {target: image, script: hack/image/build}
         - {target: verify, script: hack/verify, areas: safeguards_2/races}
         - {target: verify, script: hack/verify, areas: release/macos}

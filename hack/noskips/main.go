@@ -1,6 +1,7 @@
 // Command noskips reads the output of `go test -json`, prints what go test would have printed, and
 // fails if a test was skipped. Its arguments are the flags of go test, of which it heeds only -v.
-// With -require-tests, it also fails if no test ran.
+// With -require-tests, it also fails if no test ran. With -require=FILE, it fails unless each test
+// of that file ran, which has a package and a test's name on each line.
 package main
 
 import (
@@ -36,13 +37,15 @@ func run(in io.Reader, out io.Writer, args []string) error {
 	p := printer{out: out, isVerbose: slices.Contains(args, "-v"), held: map[string][]event{}}
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, 16<<20)
-	anyRan := false
+	ran := map[string]bool{}
 	for lines.Scan() {
 		var e event
 		if json.Unmarshal(lines.Bytes(), &e) != nil {
 			e = event{Output: lines.Text() + "\n"}
 		}
-		anyRan = anyRan || e.Action == "run"
+		if e.Action == "run" {
+			ran[e.Package+" "+e.Test] = true
+		}
 		p.handle(e)
 	}
 	if err := lines.Err(); err != nil {
@@ -51,8 +54,25 @@ func run(in io.Reader, out io.Writer, args []string) error {
 	if len(p.skipped) > 0 {
 		return errors.New("no test may be skipped, but these were:\n  " + strings.Join(p.skipped, "\n  "))
 	}
-	if !anyRan && slices.Contains(args, "-require-tests") {
+	if len(ran) == 0 && slices.Contains(args, "-require-tests") {
 		return errors.New("no test ran")
+	}
+	for _, arg := range args {
+		if file, isList := strings.CutPrefix(arg, "-require="); isList {
+			return checkRequired(file, ran)
+		}
+	}
+	return nil
+}
+
+func checkRequired(file string, ran map[string]bool) error {
+	list, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	missing := slices.DeleteFunc(strings.Split(strings.TrimSpace(string(list)), "\n"), func(test string) bool { return ran[test] })
+	if len(missing) > 0 {
+		return errors.New("these tests did not run:\n  " + strings.Join(missing, "\n  "))
 	}
 	return nil
 }

@@ -41,6 +41,13 @@ func TestSkipsFailAndFailuresStayVisible(t *testing.T) {
 	_, err = filter("Nothing", "-require-tests")
 	require.EqualError(t, err, "no test ran")
 
+	required := filepath.Join(dir, "required")
+	require.NoError(t, os.WriteFile(required, []byte("sample TestPasses\nsample TestFails\n"), 0o600))
+	_, err = filter("Passes", "-require="+required)
+	require.EqualError(t, err, "these tests did not run:\n  sample TestFails")
+	_, err = filter("Passes|Fails", "-require="+required)
+	require.NoError(t, err)
+
 	out, err = filter("Passes|Skips", "-v")
 	require.ErrorContains(t, err, "sample TestSkips/part")
 	require.Contains(t, out, "chatter")

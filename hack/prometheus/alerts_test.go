@@ -121,7 +121,7 @@ func promtool(t *testing.T, tests ...object) (string, error) {
 	t.Helper()
 	// This is service.Need, which a module of its own cannot import.
 	if os.Getenv("RELAYFLEET_TEST_SERVERS") != "1" {
-		t.Skip("needs promtool: run `make test`, or set RELAYFLEET_TEST_SERVERS=1")
+		t.Skip("needs promtool: run `make test-all`, or set RELAYFLEET_TEST_SERVERS=1")
 	}
 	fetch := exec.Command("../fetch", "promtool")
 	fetch.Stderr = t.Output()

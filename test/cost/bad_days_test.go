@@ -146,7 +146,7 @@ func (d badDay) isMain() bool {
 	return d.transaction.open != nil && (d.history.name == "published" || d.history.name == "retried")
 }
 
-// quickDays are the cases of `make test`.
+// quickDays are the cases of `make test-all`.
 var quickDays = []string{"snapshot/published", "writer/published"}
 
 // badDays returns the longest cases first.

@@ -24,7 +24,7 @@ const fleetBackgroundShare = 0.2
 
 // A relay does not see the positions of the other, so its background statements could step over all
 // that the other has deleted. The share rises on a busy machine, where a drain meets more samples,
-// so `make test` leaves this out.
+// so `make test-all` leaves this out.
 func TestDrainOfTwoRelaysKeepsTheBackgroundSmall(t *testing.T) {
 	t.Parallel()
 	binary, backlog := program(t), 600_000

@@ -2,19 +2,17 @@ package docs
 
 import (
 	"fmt"
-	"go/build"
 	"os"
 	"path"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
-// Each test must be in the folder that its row names, and each promise needs one test without the
-// build tag verify.
+// Each test must be in the folder that its row names. A test of hack/testplan checks that
+// `make test` shows each promise.
 func TestEveryPromiseNamesItsTests(t *testing.T) {
 	tests, page := testFiles(t), text(t, "docs/contributing/invariants.md")
 	var numbers []string
@@ -23,7 +21,6 @@ func TestEveryPromiseNamesItsTests(t *testing.T) {
 	}
 	require.Equal(t, numbers, captures(`(?m)^## (I\d+)\. `, page))
 
-	var shown []string
 	for _, row := range captures(`(?m)^\| (I\d+ \|.*)`, page) {
 		cells := strings.Split(row, " | ")
 		require.Len(t, cells, 3, row)
@@ -35,14 +32,6 @@ func TestEveryPromiseNamesItsTests(t *testing.T) {
 		for _, name := range captures("`(Test\\w+)`", cells[2]) {
 			i := slices.IndexFunc(tests[name], func(file string) bool { return path.Dir(file) == folder })
 			require.GreaterOrEqual(t, i, 0, "%s is not in %s", name, folder)
-			isInMakeTest, err := build.Default.MatchFile(path.Join(root, folder), path.Base(tests[name][i]))
-			require.NoError(t, err)
-			if isInMakeTest {
-				shown = append(shown, number)
-			}
 		}
-	}
-	for _, number := range numbers {
-		assert.True(t, slices.Contains(shown, number), "promise %s names no test that `make test` runs", number)
 	}
 }

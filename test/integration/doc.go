@@ -4,6 +4,6 @@
 //
 // Tests that stop a shared server run first, one at a time. The others run in parallel.
 //
-// `make test` runs a sample of the cases of expensive tests. `hack/verify publishing` runs all
+// `make test-all` runs a sample of the cases of expensive tests. `hack/verify publishing` runs all
 // cases, and each file with the build tag verify names the check that runs it.
 package integration

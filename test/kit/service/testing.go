@@ -22,7 +22,7 @@ const Variable = "RELAYFLEET_TEST_SERVERS"
 func Need(t testing.TB) {
 	t.Helper()
 	if os.Getenv(Variable) != "1" {
-		t.Skip("needs a server or a tool: run `make test`, or `hack/test prepare` once and then set " + Variable + "=1")
+		t.Skip("needs a server or a tool: run `hack/test ./PACKAGE` or `make test-all`, or set " + Variable + "=1")
 	}
 }
 
