@@ -111,8 +111,9 @@ func (p pollersTable) takeOver(t *testing.T, app *shop) {
 	output := p.runAdvisedCommand(t, app)
 	t.Log(output)
 	require.Empty(t, secrecy.Found(output, "confidential", password(t, relayURL), password(t, app.database.PodURL)))
-	delete(spec, "provision") // With it, there is no pod in which compare could run.
-	require.NoError(t, p.apply(t, spec))
+	unprovisioned := maps.Clone(spec)
+	delete(unprovisioned, "provision") // With it, there is no pod in which compare could run.
+	require.NoError(t, p.apply(t, unprovisioned))
 	maps.Copy(spec, suggestedFields(t, output))
 	require.Equal(t, p.statuses != nil, strings.Contains(output, "ANSWER"))
 	if p.statuses != nil {
