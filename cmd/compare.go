@@ -127,6 +127,9 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 			}
 		}
 	}
+	if r.Unordered {
+		line("ordering.mode is None, so the events of a key could overtake each other")
+	}
 	if r.Err() == nil {
 		verdict := "no difference in " + counted(r.Compared, "compared record", "compared records")
 		if unchecked > 0 {

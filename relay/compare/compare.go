@@ -81,9 +81,11 @@ func Run(ctx context.Context, config Config) (report Report, err error) {
 		}
 	}
 	report = Report{Topics: []Topic{}, missingColumns: c.MissingColumns}
+	sendsKeys := c.Settings.TableMapping().Key != ""
+	report.Unordered = sendsKeys && !c.Settings.Ordering.IsOn()
 	for _, t := range topics {
 		keysDiffer := slices.ContainsFunc(t.Differences, func(d Difference) bool { return d.Part == PartKey })
-		if p := t.Partitioning; p != nil && (keysDiffer || c.Settings.TableMapping().Key == "") {
+		if p := t.Partitioning; p != nil && (keysDiffer || !sendsKeys) {
 			p.KeysDiffer, p.WouldMatch = true, ""
 		}
 		report.add(t.Topic)

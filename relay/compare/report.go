@@ -15,6 +15,8 @@ type Report struct {
 	// SameDocument counts the records that differ only in how the same JSON document is written.
 	SameDocument int     `json:"sameDocument"`
 	Topics       []Topic `json:"topics"`
+	// Unordered is set if relays would send keys, but not keep the events of a key in order.
+	Unordered bool `json:"unordered,omitempty"`
 
 	missingColumns error
 }

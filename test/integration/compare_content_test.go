@@ -98,7 +98,7 @@ func TestCompareSaysWhatItCouldNotCheck(t *testing.T) {
 	p.write(1, 5)
 	p.poll("payload", "true")
 	p.poll("payload", "n = 1")
-	require.NotRegexp(t, "yourself|could not", passes(), "a repeated record is compared too")
+	require.NotRegexp(t, "yourself|could not|overtake", passes(), "a repeated record is compared too")
 
 	p.poll("json_build_object('audit', payload)", "n > 2")
 	require.Regexp(t, `(?s)judge for yourself.*with the members audit\n.*in 6 compared records, but 3 could not be checked`, passes())
@@ -110,6 +110,9 @@ func TestCompareSaysWhatItCouldNotCheck(t *testing.T) {
 
 	p.exec("ALTER TABLE outboxevent DROP sent_at")
 	require.Contains(t, passes(), "no row is marked as published, so check for yourself")
+
+	p.Settings.Mapping.Columns = settings.Columns{} // With a status, ordering is off by default.
+	require.Contains(t, passes(), "the events of a key could overtake each other")
 }
 
 func TestCompareFindsPublishedRowsThatTheTopicLacks(t *testing.T) {

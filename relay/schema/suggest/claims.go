@@ -79,8 +79,8 @@ func (g *guesser) mapDue(s state, usable *Column) {
 		g.mapOrAdd("nextAttemptAt", nil, own, whyDue)
 		return
 	}
-	question := fmt.Sprintf("%s Make both NOT NULL and suggest again, or write %s%s to publish every event at once.",
-		problem, ownPrefix, own)
+	question := fmt.Sprintf("%s Make them NOT NULL, have every INSERT fill them, and suggest again. "+
+		"Or write %s%s to publish every event at once.", problem, ownPrefix, own)
 	g.askColumn("nextAttemptAt", ownPrefix+own, question)
 }
 
@@ -125,11 +125,11 @@ func (g *guesser) guessRowOrdering(s state, id *Column, keyed bool) {
 		})
 		g.guessSequence(id)
 	case keyed:
-		g.add(Entry{
-			Key:   "ordering.mode",
-			Value: string(settings.OrderNone),
-			Why:   "With Key, a postponed event would block the later ones of its key.",
-		})
+		why := "The events of a key can overtake each other. With Key they keep their order, but a postponed one blocks the later ones."
+		if !id.Rising {
+			why += " Key also needs a rising number in mapping.columns.sequence, such as " + ownPrefix + "seq, which schema apply adds."
+		}
+		g.add(Entry{Key: "ordering.mode", Value: string(settings.OrderNone), Why: why})
 		fallthrough
 	default:
 		if g.isDebezium() {
