@@ -46,4 +46,10 @@ func measured(value float64) string {
 
 func ratio(value, baseline float64) string { return fmt.Sprintf("%.2f", value/baseline) }
 
-func percentiles(r results.Rate) string { return measured(r.P50Ms) + " / " + measured(r.P99Ms) }
+// percentiles has a dash for the p99 of a rate with too few commits.
+func percentiles(r results.Rate) string {
+	if r.P99Ms == 0 {
+		return measured(r.P50Ms) + " / " + notMeasured
+	}
+	return measured(r.P50Ms) + " / " + measured(r.P99Ms)
+}

@@ -67,6 +67,11 @@ func TestSummaryShowsKillsByIsolationLevel(t *testing.T) {
 	assert.Contains(t, summary.rows, []string{"events out of order under kills", "0", "0", notMeasured, "11,916"})
 }
 
+func TestMissingP99IsADash(t *testing.T) {
+	assert.Equal(t, "27 / –", percentiles(results.Rate{P50Ms: 27}))
+	assert.Equal(t, "12 / 59", percentiles(results.Rate{P50Ms: 12, P99Ms: 59}))
+}
+
 func TestMeasuredKeepsAtMostThreeDigits(t *testing.T) {
 	for value, want := range map[float64]string{0: "0.0", 5.34: "5.3", 9.96: "10", 418.4: "418", 999.7: "1,000", 75_899: "75,900", 1_004_999: "1,000,000"} {
 		assert.Equal(t, want, measured(value))

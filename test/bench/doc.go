@@ -81,10 +81,11 @@
 // is written again after every part. BENCH_RUNS is 3 and BENCH_EVENTS 150000 if unset.
 // BENCH_SECONDS replaces all lengths below. BENCH_PARTS=rates,drain selects from:
 //
-//	rates     commits of five events at random times: 1, 20 and 200 a second, for 8, 6 and 5 s
+//	rates     commits of five events at random times: 1, 20 and 200 a second, for 8, 17 and 5 s;
+//	          longer with fewer than three runs, to get 1,000 commits
 //	takeover  the longest wait of an event at 200 commits/s, after the one of two relays that has
 //	          most shards gets SIGKILL, and after it gets SIGTERM
-//	single    the single relays at 20 and 200 commits/s, for 4 s each
+//	single    the single relays at 20 and 200 commits/s, for as long
 //	quiet     side by side, each on its own server: the single relays at 1 commit/s, in runs of 15 s;
 //	          and once, two idle relays with a standby and without, for 30 s after a wait of 20 s
 //	drain     rate and memory with a backlog of BENCH_EVENTS, of the single relays too;
@@ -111,7 +112,7 @@
 //	reached       commits/s until the last event has come; well below the rate, the machine was full
 //	              and latency says little
 //	p50, p99      from just before COMMIT to a consumer; of all runs together if one has under 1,000
-//	              commits
+//	              commits, and no p99 if all together have under 1,000
 //	events/s      from the topic's offsets; with Kafka transactions the committed ones, less the
 //	              share of their markers
 //	database CPU  the CPU clocks of all server processes, the writers' and the WAL sender's too, but

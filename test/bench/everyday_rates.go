@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"time"
 )
 
-// enoughCommits in one run give a p99 of its own. The events of one commit are not independent
+// enoughCommits is the smallest sample for a p99. The events of one commit are not independent
 // samples.
 const enoughCommits = 1000
 
@@ -19,16 +20,14 @@ var (
 	busyRates  = usualRates[1:]
 )
 
-// usualLength gives low rates more time, because they yield few samples.
-func usualLength(rate int) time.Duration {
-	switch {
-	case rate < 10:
-		return 8 * time.Second
-	case rate < 100:
-		return 6 * time.Second
-	default:
-		return 5 * time.Second
+// lengthAt is how long one run measures a rate, so that all runs together have enoughCommits. Below
+// 10 commits a second that would take minutes, so such a rate gets no p99.
+func (o options) lengthAt(rate int) time.Duration {
+	if rate < 10 {
+		return o.lasting(8 * time.Second)
 	}
+	seconds := math.Ceil(enoughCommits / float64(rate*o.runs))
+	return o.lasting(time.Duration(max(seconds, 5)) * time.Second)
 }
 
 // atRate is one run at one rate.
@@ -42,7 +41,9 @@ type atRate struct {
 // rateSummary sums up the runs at one rate.
 type rateSummary struct {
 	cost
-	p50, p99, reached float64
+	p50, reached float64
+	// p99 is 0 if there are too few commits for it.
+	p99 float64
 	// commits counts those of all runs.
 	commits int
 	// isPooled means that the percentiles are those of all runs together, and not medians.
@@ -60,7 +61,11 @@ func (s rateSummary) cells() []any {
 	if s.isPooled {
 		samples += ", pooled"
 	}
-	return []any{s.reached, s.p50, s.p99, samples, s.databaseMS, s.processMS, s.statements / s.reached, s.roundTrips, int(s.connections), s.busyPercent}
+	var p99 any = "-"
+	if s.p99 > 0 {
+		p99 = s.p99
+	}
+	return []any{s.reached, s.p50, p99, samples, s.databaseMS, s.processMS, s.statements / s.reached, s.roundTrips, int(s.connections), s.busyPercent}
 }
 
 // warmUpRates runs small commits unmeasured: broker and Debezium compile their code again for them.
@@ -86,17 +91,17 @@ func (d *ordinaryDay) warmUpRates(ctx context.Context) (failures error) {
 }
 
 func (d *ordinaryDay) ratesWithStandby(ctx context.Context) error {
-	return d.compareRates(ctx, "With a synchronous standby", d.contendersAndOther(), usualRates, usualLength)
+	return d.compareRates(ctx, "With a synchronous standby", d.contendersAndOther(), usualRates)
 }
 
 // ratesWithoutStandby leaves one commit a second to quietFleets.
 func (d *ordinaryDay) ratesWithoutStandby(ctx context.Context) error {
-	return d.compareRates(ctx, "One relay without a standby", d.singles(), busyRates, func(int) time.Duration { return 4 * time.Second })
+	return d.compareRates(ctx, "One relay without a standby", d.singles(), busyRates)
 }
 
 // compareRates gives every contender the same arrival times in the same run. The rates ascend, so
 // that no measurement follows a busier one of the same turn.
-func (d *ordinaryDay) compareRates(ctx context.Context, title string, all []entrant, rates []int, lengthAt func(rate int) time.Duration) error {
+func (d *ordinaryDay) compareRates(ctx context.Context, title string, all []entrant, rates []int) error {
 	if d.commitRates != nil {
 		rates = slices.Compact(slices.Sorted(slices.Values(d.commitRates)))
 	}
@@ -107,7 +112,7 @@ func (d *ordinaryDay) compareRates(ctx context.Context, title string, all []entr
 				if rate == 1 && e.name() == pollersName { // Their polls do not depend on the rate.
 					continue
 				}
-				r, err := e.measureRate(ctx, arrivals, rate, d.lasting(lengthAt(rate)), run)
+				r, err := e.measureRate(ctx, arrivals, rate, d.lengthAt(rate), run)
 				if err != nil {
 					return err
 				}
@@ -153,7 +158,7 @@ func (e entrant) measureRate(ctx context.Context, arrivals <-chan arrival, rate 
 }
 
 // summarize takes medians. Percentiles are those of all runs together if one run has too few
-// commits.
+// commits, and there is no p99 if all together have too few.
 func summarize(runs []atRate) rateSummary {
 	var pooled []time.Duration
 	for _, run := range runs {
@@ -167,7 +172,10 @@ func summarize(runs []atRate) rateSummary {
 	}
 	if s.isPooled {
 		all := percentilesOf(pooled)
-		s.p50, s.p99 = all.P50, all.P99
+		s.p50 = all.P50
+		if s.commits >= enoughCommits {
+			s.p99 = all.P99
+		}
 		return s
 	}
 	s.p50 = medianBy(runs, func(r atRate) float64 { return percentilesOf(r.latencies).P50 })

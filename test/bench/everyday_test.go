@@ -24,7 +24,7 @@ func TestArrivalsAreSeededAndExponential(t *testing.T) {
 	require.InDelta(t, 3679, longGaps, 150, "a share of 1/e is longer than the mean")
 }
 
-func TestFewSamplesArePooled(t *testing.T) {
+func TestP99NeedsAThousandCommits(t *testing.T) {
 	runs := func(commits int) (all []atRate) {
 		for _, ms := range []int{1, 9, 2} {
 			latencies := slices.Repeat([]time.Duration{time.Duration(ms) * time.Millisecond}, commits*perTransaction)
@@ -32,8 +32,21 @@ func TestFewSamplesArePooled(t *testing.T) {
 		}
 		return all
 	}
-	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 9, commits: 60, isPooled: true}, summarize(runs(20)))
+	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, commits: 999, isPooled: true}, summarize(runs(333)))
+	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 9, commits: 1002, isPooled: true}, summarize(runs(334)))
 	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 2, commits: 3000}, summarize(runs(1000)))
+}
+
+func TestRunsAreLongEnoughForAP99(t *testing.T) {
+	for runs := 1; runs <= 7; runs++ {
+		for _, rate := range []int{10, 20, 30, 200} {
+			commits := runs * len(randomArrivals(rate, options{runs: runs}.lengthAt(rate), 0))
+			require.GreaterOrEqual(t, commits, 1000, "%d runs at %d commits/s", runs, rate)
+		}
+	}
+	require.Equal(t, 17*time.Second, options{runs: 3}.lengthAt(20))
+	require.Equal(t, 8*time.Second, options{runs: 3}.lengthAt(1))
+	require.Equal(t, 2*time.Second, options{runs: 3, seconds: 2}.lengthAt(20))
 }
 
 func TestMedianOfTwoRunsIsTheirMean(t *testing.T) {

@@ -152,7 +152,8 @@ type Rate struct {
 	// little.
 	ReachedPerSecond float64 `json:"reachedPerSecond"`
 	P50Ms            float64 `json:"p50Ms"`
-	P99Ms            float64 `json:"p99Ms"`
+	// P99Ms is absent if fewer than 1,000 commits were sampled.
+	P99Ms float64 `json:"p99Ms,omitempty"`
 	// CommitsSampled counts the commits of all runs.
 	CommitsSampled int `json:"commitsSampled"`
 	// Pooled means that the percentiles are those of all runs together, because one run has too few
