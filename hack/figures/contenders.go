@@ -10,12 +10,14 @@ import (
 // compared lists the contenders of the charts and the main tables, in their order. All have a
 // synchronous standby.
 var compared = []results.Contender{
-	results.TwoRelays, results.Debezium, results.DebeziumExactlyOnce, results.TwoPollers,
+	results.TwoRelays, results.TwoRelaysTableOrder, results.Debezium, results.DebeziumExactlyOnce, results.TwoPollers,
 }
 
-// names gives each contender with its delivery mode.
+// names gives each contender with its delivery mode. That of Table ordering, exactly once, would not
+// fit into the charts.
 var names = map[results.Contender]string{
 	results.TwoRelays:           "Two relays, exactly once",
+	results.TwoRelaysTableOrder: "Two relays, Table ordering",
 	results.Debezium:            "Debezium, at least once",
 	results.DebeziumExactlyOnce: "Debezium, exactly once",
 	results.TwoPollers:          "Two pollers, at least once",

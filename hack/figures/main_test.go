@@ -67,6 +67,19 @@ func TestSummaryShowsKillsByIsolationLevel(t *testing.T) {
 	assert.Contains(t, summary.rows, []string{"events out of order under kills", "0", "0", notMeasured, "11,916"})
 }
 
+func TestTableOrderingIsInTheMainTables(t *testing.T) {
+	const c = results.TwoRelaysTableOrder
+	all := tables(results.Run{
+		Rates: []results.Rate{{Contender: c, CommitsPerSecond: 20, ReachedPerSecond: 20}},
+		Drain: []results.Drain{{Contender: c, EventsPerSecondByRun: []float64{1}}},
+		Kills: []results.Kills{{Contender: c}},
+	})
+	for _, name := range []string{"drain", "latency", "database-cpu", "process-cpu", "statements", "memory", "kills"} {
+		require.Len(t, all[name].rows, 1, name)
+		assert.Equal(t, "Two relays, Table ordering", all[name].rows[0][0], name)
+	}
+}
+
 func TestMissingP99IsADash(t *testing.T) {
 	assert.Equal(t, "27 / –", percentiles(results.Rate{P50Ms: 27}))
 	assert.Equal(t, "12 / 59", percentiles(results.Rate{P50Ms: 12, P99Ms: 59}))

@@ -60,8 +60,9 @@
 //
 //	two relays, exactly once
 //	                        with wakeUp.mode Poll, on a table without the trigger
-//	two relays, exactly once, Table
-//	                        the same with ordering.mode Table and its indexes; only in the part drain
+//	two relays, Table ordering
+//	                        the same with ordering.mode Table and its indexes; in rates, drain and
+//	                        kills
 //	Debezium                with BENCH_PEERS=1
 //	Debezium, exactly once  with BENCH_PEERS=1: distributed Connect, a Kafka transaction for each
 //	                        poll, backoffs of 1 ms, and a read_committed consumer

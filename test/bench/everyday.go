@@ -16,7 +16,7 @@ import (
 // The names of the fleets. Only those that say so run without a standby.
 const (
 	twoRelaysName   = "two relays, exactly once"
-	tableOrderName  = "two relays, exactly once, Table"
+	tableOrderName  = "two relays, Table ordering"
 	singleName      = "no standby, at least once"
 	singleOnceName  = "no standby, exactly once"
 	twoNotifiedName = "no standby, two relays"
@@ -180,12 +180,12 @@ func (d *ordinaryDay) fleets(s *site, names ...string) (wanted []entrant) {
 
 // contenders are those of the main tables. All of them have a standby.
 func (d *ordinaryDay) contenders() []entrant {
-	return slices.Concat(d.fleets(d.home, twoRelaysName), d.rivals)
+	return slices.Concat(d.fleets(d.home, twoRelaysName, tableOrderName), d.rivals)
 }
 
 // contendersAndOther adds the two relays of the other program.
 func (d *ordinaryDay) contendersAndOther() []entrant {
-	return slices.Concat(d.fleets(d.home, twoRelaysName, twoRelaysName+ofOther), d.rivals)
+	return slices.Concat(d.fleets(d.home, twoRelaysName, twoRelaysName+ofOther, tableOrderName), d.rivals)
 }
 
 // singles are single relays without a standby, in both delivery modes.

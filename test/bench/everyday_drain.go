@@ -10,7 +10,7 @@ import (
 )
 
 func (d *ordinaryDay) drains(ctx context.Context) error {
-	all := slices.Concat(d.contendersAndOther(), d.fleets(d.home, tableOrderName), d.fleets(d.plain, singleName, singleOnceName))
+	all := slices.Concat(d.contendersAndOther(), d.fleets(d.plain, singleName, singleOnceName))
 	if d.wants(avroName) {
 		avro, stop := d.withAvro()
 		defer stop()
