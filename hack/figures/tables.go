@@ -249,6 +249,9 @@ func methodTable(run results.Run) table {
 	t.add("events", fmt.Sprintf("%s bytes, %s keys, %d in each commit", count(s.PayloadBytes), count(s.Keys), s.EventsPerCommit))
 	t.add("writers", fmt.Sprintf("%d connections", s.Writers))
 	t.add("topic", fmt.Sprintf("%d partitions on one broker", s.Partitions))
+	if s.WarmUpSeconds > 0 {
+		t.add("warm-up", fmt.Sprintf("%.0f s for each contender", s.WarmUpSeconds))
+	}
 	t.add("runs", count(s.Runs))
 	return t
 }

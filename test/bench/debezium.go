@@ -42,9 +42,8 @@ producer.transaction.timeout.ms=15000
 // transactions are affected.
 var transactionSettings = map[string]string{"add.partitions.to.txn.retry.backoff.ms": "1"}
 
-// debezium is Debezium's outbox event router on Kafka Connect. Its
-// virtual machine and its connector are started and warm before the table is
-// filled; what is measured begins with the connector's resumption.
+// debezium is Debezium's outbox event router on Kafka Connect. Its virtual machine is started and
+// warmed up once, and start and pause only resume and stop the connector.
 type debezium struct {
 	libraries string
 	// warmUp is the number of events that it publishes before the measurement, for the JIT compiler.
@@ -74,7 +73,10 @@ func (d *debezium) isolation() sarama.IsolationLevel {
 	return sarama.ReadUncommitted
 }
 
-func (*debezium) serverSettings() map[string]string { return map[string]string{"wal_level": "logical"} }
+// serverSettings let the server decode a backlog of one transaction without spilling it to disk.
+func (*debezium) serverSettings() map[string]string {
+	return map[string]string{"wal_level": "logical", "logical_decoding_work_mem": "2GB"}
+}
 
 func (*debezium) insert() string {
 	return `INSERT INTO outbox (id, aggregateid, type, payload)

@@ -73,33 +73,38 @@
 // The single relays have none: 'no standby, at least once' and 'no standby, exactly once'.
 // BENCH_OTHER adds the same relays of another build, which needs the tag nomanager. Their names end
 // in 'other program'. They get the same tables and settings, and take part as two relays in rates,
-// quiet and drain, and as a single relay with exactly once in single and quiet.
+// drain and idle, and as a single relay with exactly once in rates and drain.
 //
-// The run prints a Markdown table as each part ends.
-// Servers and Debezium start once. Contenders take turns, in another order in each run, and except
-// in the part quiet only one runs at a time. A contender that fails is left out of that table, and
-// the run ends with its error. BENCH_JSON gets the whole run in the format of package results, and
-// is written again after every part. BENCH_RUNS is 3 and BENCH_EVENTS 150000 if unset.
-// BENCH_SECONDS replaces all lengths below. BENCH_PARTS=rates,drain selects from:
+// Servers and Debezium's virtual machines start once, and are warmed up for their JIT compilers.
+// Then the contenders take turns, in another order in each run, and except in the part idle only
+// one runs at a time. A turn starts the contender on an empty table. From its first event on, it
+// publishes 200 commits/s for 20 s, and only then is it measured. The rates and the drain share one
+// turn, and so does a profile of BENCH_PROFILE.
 //
-//	rates     commits of five events at random times: 1, 20 and 200 a second, for 8, 17 and 5 s;
-//	          longer with fewer than three runs, to get 1,000 commits
+// The run prints a Markdown table as each part ends. A contender that fails in a turn is left out
+// of that turn's tables, and the run ends with its error. BENCH_JSON gets the whole run in the
+// format of package results, and is written again after every part. BENCH_RUNS is 3 and
+// BENCH_EVENTS 150000 if unset. BENCH_SECONDS replaces all lengths below, and the 20 s if it is
+// shorter. BENCH_PARTS=rates,drain selects from:
+//
+//	rates     commits of five events at random times: 200, 20 and 1 a second, for 5, 17 and 8 s, with
+//	          the single relays too; the length at 20 gives 1,000 commits in all runs together
+//	drain     rate and memory with a backlog of BENCH_EVENTS that one transaction commits, with the
+//	          single relays too; 'no standby, Avro' encodes orders of the same size, with 20 values
 //	takeover  the longest wait of an event at 200 commits/s, after the one of two relays that has
 //	          most shards gets SIGKILL, and after it gets SIGTERM
-//	single    the single relays at 20 and 200 commits/s, for as long
-//	quiet     side by side, each on its own server: the single relays at 1 commit/s, in runs of 15 s;
-//	          and once, two idle relays with a standby and without, for 30 s after a wait of 20 s
-//	drain     rate and memory with a backlog of BENCH_EVENTS, of the single relays too;
-//	          'no standby, Avro' encodes orders of the same size, with 20 values each
-//	writers   commits/s of 32 writers for 3 s beside a single relay, with the trigger and without
+//	idle      once: two relays with a standby and two without, side by side on their own servers, for
+//	          30 s after a warm-up at 20 commits/s and a wait of 20 s
+//	writers   commits/s of 32 writers for 3 s beside a single relay, with the trigger and without;
+//	          each of the two has all its runs in one turn
 //	inserts   the time of the application's INSERT of one event into each contender's table, from one
 //	          connection, without a relay and without waiting for the disk
-//	kills     once: lost events, duplicates and events out of order after three SIGKILLs and
-//	          restarts in a drain of three quarters of BENCH_EVENTS with 1,000 keys; pollers are
-//	          killed in turn, and an event that Debezium loses does not fail the run
+//	kills     once, and without a warm-up: lost events, duplicates and events out of order after
+//	          three SIGKILLs and restarts in a drain of three quarters of BENCH_EVENTS with 1,000
+//	          keys; pollers are killed in turn, and an event that Debezium loses does not fail the run
 //
-// BENCH_RATES=20,200 replaces the rates of the parts rates and single. BENCH_ONLY selects by the
-// names above. This is one short measurement, with a short warm-up of the broker:
+// BENCH_RATES=20,200 replaces the rates, and BENCH_ONLY selects by the names above. This is one
+// short measurement, with short warm-ups:
 //
 //	BENCH=everyday BENCH_PARTS=rates BENCH_ONLY=relay BENCH_RATES=20 BENCH_SECONDS=5 \
 //	    BENCH_RUNS=1 BENCH_EVENTS=10000 make bench
@@ -107,6 +112,11 @@
 // This compares the drains of both ordering modes and Debezium, all with exactly once:
 //
 //	BENCH=everyday BENCH_PEERS=1 BENCH_PARTS=drain BENCH_ONLY='two relays|Debezium,' make bench
+//
+// This compares the latency of two builds, with 1,000 commits in each run:
+//
+//	BENCH=everyday BENCH_PARTS=rates BENCH_ONLY='two relays, exactly once' BENCH_RATES=20 \
+//	    BENCH_SECONDS=50 BENCH_OTHER=FILE make bench
 //
 // Where the figures come from:
 //
@@ -117,7 +127,9 @@
 //	events/s      from the topic's offsets; with Kafka transactions the committed ones, less the
 //	              share of their markers
 //	database CPU  the CPU clocks of all server processes, the writers' and the WAL sender's too, but
-//	              not the standby's; processes that end meanwhile count in steps of 10 ms
+//	              not the standby's; processes that end meanwhile count in steps of 10 ms;
+//	              a drain counts from the backlog's commit, so the WAL that the server has
+//	              decoded for Debezium by then is left out
 //	process CPU   the sum of all replicas; memory is that of the largest replica
 //	out of order  events whose first arrival follows that of a later event of the same key; a
 //	              repeated arrival is only a duplicate

@@ -3,9 +3,8 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
-
-	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // resident is a contender that takes many turns at one site.
@@ -46,9 +45,7 @@ func (e entrant) whileRunning(ctx context.Context, use func() error) (err error)
 	if err := e.beginTurn(ctx); err != nil {
 		return err
 	}
-	// pg_receivewal holds up all commits while it fills a new WAL segment with zeros, whereas a
-	// standby server recycles its segments. The steady rates of one turn fit into one segment.
-	if err := errors.Join(s.exec(ctx, "SELECT pg_switch_wal()"), s.comeToRest(ctx)); err != nil {
+	if err := s.comeToRest(ctx); err != nil {
 		return err
 	}
 	defer e.endTurn(ctx, &err)
@@ -56,37 +53,88 @@ func (e entrant) whileRunning(ctx context.Context, use func() error) (err error)
 		return err
 	}
 	if f, isFleet := e.resident.(*fleet); isFleet {
-		if err := f.awaitDivision(ctx, s); err != nil {
+		if err := f.awaitReady(ctx); err != nil {
 			return err
 		}
 	}
 	return use()
 }
 
-// takeTurn calls measure when events have flowed, and the contender has come to rest.
-func (e entrant) takeTurn(ctx context.Context, measure func(<-chan arrival) error) error {
-	return e.whileRunning(ctx, func() error {
-		following, stop := context.WithCancel(ctx)
-		defer stop()
-		arrivals, err := e.site.reader.subscribe(following)
+// steadyLoad is a stretch of commits at random times. The same seed gives the same times.
+type steadyLoad struct {
+	perSecond int
+	length    time.Duration
+	seed      int
+}
+
+const (
+	// warmUpLength is how long every contender publishes before it is measured.
+	warmUpLength = 20 * time.Second
+	// warmUpRate is the highest of the usual rates, in commits per second.
+	warmUpRate = 200
+)
+
+// warmUpAt returns the load that precedes a measurement. BENCH_SECONDS can only shorten it.
+func (o options) warmUpAt(perSecond int) steadyLoad {
+	// No run has this seed, so no measurement repeats its warm-up.
+	return steadyLoad{perSecond: perSecond, length: min(o.lasting(warmUpLength), warmUpLength), seed: -1}
+}
+
+// warmUp runs the load once the contender has published a first commit, so that the time that it
+// needs to start does not count.
+func warmUp(load steadyLoad, flow func(steadyLoad) ([]delivery, error)) error {
+	oneCommit := steadyLoad{perSecond: 8, length: time.Second / 8}
+	for _, l := range []steadyLoad{oneCommit, load} {
+		if _, err := flow(l); err != nil {
+			return fmt.Errorf("warm up: %w", err)
+		}
+	}
+	return nil
+}
+
+// warmEntrant is an entrant that runs and has been warmed up. Only takeTurn makes one, and whatever
+// measures a contender's speed or cost in BENCH=everyday is a method of it.
+type warmEntrant struct {
+	entrant
+	arrivals <-chan arrival
+	// unsubscribe ends the arrivals for the rest of the turn. At full load, their consumer would take
+	// CPU time from the contender.
+	unsubscribe func()
+}
+
+// takeTurn starts the contender, warms it up with that load, and calls measure. Afterwards it
+// vacuums the site, or autovacuum would do so during the turn of another contender.
+func (e entrant) takeTurn(ctx context.Context, load steadyLoad, measure func(warmEntrant) error) error {
+	s := e.site
+	err := e.whileRunning(ctx, func() error {
+		following, unsubscribe := context.WithCancel(ctx)
+		defer unsubscribe()
+		arrivals, err := s.reader.subscribe(following)
 		if err != nil {
 			return err
 		}
-		if _, err := e.flow(ctx, arrivals, 50, time.Second/2, 0); err != nil {
+		w := warmEntrant{e, arrivals, unsubscribe}
+		if err := warmUp(load, func(l steadyLoad) ([]delivery, error) { return w.flow(ctx, l) }); err != nil {
 			return err
 		}
-		rest := cooldown
-		if _, isFleet := e.resident.(*fleet); isFleet { // Relays have been ready for a second already.
-			rest -= time.Second
-		}
-		if err := service.Sleep(ctx, rest); err != nil {
+		// pg_receivewal holds up all commits while it fills a new WAL segment with zeros, whereas a
+		// standby server recycles its segments. The steady rates of one turn fit into one segment.
+		if err := errors.Join(s.exec(ctx, "SELECT pg_switch_wal()"), s.comeToRest(ctx)); err != nil {
 			return err
 		}
-		return measure(arrivals)
+		// ANALYZE has invalidated the server's cached plans.
+		load.length = leadIn
+		if _, err := w.flow(ctx, load); err != nil {
+			return err
+		}
+		return measure(w)
 	})
+	return errors.Join(err, s.comeToRest(ctx))
 }
 
-// flow commits at random times and waits for all events.
-func (e entrant) flow(ctx context.Context, arrivals <-chan arrival, perSecond int, d time.Duration, seed int) ([]delivery, error) {
-	return deliver(ctx, arrivals, func(c *commits) error { return e.site.writeRandomly(ctx, e.insert(), perSecond, d, seed, c) })
+// flow commits the load and waits for all its events.
+func (w warmEntrant) flow(ctx context.Context, l steadyLoad) ([]delivery, error) {
+	return deliver(ctx, w.arrivals, func(c *commits) error {
+		return w.site.writeRandomly(ctx, w.insert(), l.perSecond, l.length, l.seed, c)
+	})
 }

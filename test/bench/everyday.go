@@ -47,7 +47,7 @@ func (b *bench) everyday(ctx context.Context, relay *relayProcess) (err error) {
 	if err := d.saveResults(); err != nil { // A wrong BENCH_JSON shows before anything is measured.
 		return err
 	}
-	if d.wantsPart(singlePart, drainPart, writersPart) {
+	if d.wantsPart(ratesPart, drainPart, writersPart) {
 		d.plain, err = b.openSite(ctx, nil, withoutStandby)
 		if err != nil {
 			return err
@@ -120,17 +120,51 @@ func (d *ordinaryDay) measure(ctx context.Context) error {
 			errs = append(errs, d.explain(measure(ctx)), d.explain(d.saveResults()))
 		}
 	}
-	run(d.warmUpRates, ratesPart, singlePart)
-	run(d.ratesWithStandby, ratesPart)
+	run(d.warmUpDrains, drainPart)
+	run(d.warmUpRates, ratesPart)
+	run(d.ratesAndDrains, ratesPart, drainPart)
 	run(d.takeovers, takeoverPart)
-	run(d.ratesWithoutStandby, singlePart)
-	run(d.quietFleets, quietPart)
-	run(d.drains, drainPart)
+	run(d.idleFleets, idlePart)
 	run(d.triggerCost, writersPart)
 	run(d.insertCosts, insertsPart)
 	run(d.kills, killsPart) // It is last, because it leaves Debezium cold.
 	d.results.Finished = ctx.Err() == nil
 	return errors.Join(append(errs, ctx.Err(), d.saveResults())...)
+}
+
+// turnResult is what one turn of ratesAndDrains has measured.
+type turnResult struct {
+	byRate map[int]atRate
+	drain  result
+}
+
+// ratesAndDrains measures both parts in the same turns, so that they share one warm-up.
+func (d *ordinaryDay) ratesAndDrains(ctx context.Context) error {
+	all := slices.Concat(
+		d.fleets(d.home, twoRelaysName, twoRelaysName+ofOther, tableOrderName), d.rivals,
+		d.fleets(d.plain, singleName, singleOnceName, singleOnceName+ofOther))
+	if d.wantsPart(drainPart) && d.wants(avroName) {
+		avro, stop := d.withAvro()
+		defer stop()
+		all = append(all, avro)
+	}
+	turns, err := survivorsInTurn(ctx, d.bench, all, func(e entrant, run int) (r turnResult, err error) {
+		err = e.takeTurn(ctx, d.warmUpAt(warmUpRate), func(w warmEntrant) (err error) {
+			if d.wantsPart(ratesPart) && w.name() != avroName {
+				r.byRate, err = w.measureRates(ctx, d.options, run)
+			}
+			if err == nil && d.wantsPart(drainPart) {
+				r.drain, err = w.drain(ctx, d.events)
+			}
+			return errors.Join(err, finishProfile(ctx, w.resident))
+		})
+		return r, err
+	})
+	d.recordRates(all, turns)
+	if d.wantsPart(drainPart) {
+		d.recordDrains(all, turns)
+	}
+	return err
 }
 
 // print prints a sheet at once, unless it is empty.
@@ -176,19 +210,4 @@ func (d *ordinaryDay) fleets(s *site, names ...string) (wanted []entrant) {
 		wanted = append(wanted, entrant{newFleet(relay, size), s})
 	}
 	return wanted
-}
-
-// contenders are those of the main tables. All of them have a standby.
-func (d *ordinaryDay) contenders() []entrant {
-	return slices.Concat(d.fleets(d.home, twoRelaysName, tableOrderName), d.rivals)
-}
-
-// contendersAndOther adds the two relays of the other program.
-func (d *ordinaryDay) contendersAndOther() []entrant {
-	return slices.Concat(d.fleets(d.home, twoRelaysName, twoRelaysName+ofOther, tableOrderName), d.rivals)
-}
-
-// singles are single relays without a standby, in both delivery modes.
-func (d *ordinaryDay) singles() []entrant {
-	return d.fleets(d.plain, singleName, singleOnceName, singleOnceName+ofOther)
 }

@@ -2,33 +2,29 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
+	"syscall"
+
+	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/test/bench/results"
 )
 
-func (d *ordinaryDay) drains(ctx context.Context) error {
-	all := slices.Concat(d.contendersAndOther(), d.fleets(d.plain, singleName, singleOnceName))
-	if d.wants(avroName) {
-		avro, stop := d.withAvro()
-		defer stop()
-		all = append(all, avro)
-	}
-	warmUpErr := d.warmUpDrains(ctx)
-	runs, err := survivorsInTurn(ctx, d.bench, all, func(e entrant, _ int) (result, error) { return e.drainTurn(ctx, d.events) })
+// recordDrains prints and keeps the medians of each entrant's turns.
+func (d *ordinaryDay) recordDrains(all []entrant, turns [][]turnResult) {
 	table := newSheet(fmt.Sprintf("Drain of %d events", d.events),
 		"contender", "events/s", "slowest", "fastest", "per process CPU-second", "per database CPU-second", "peak MB", "private MB")
 	for i, e := range all {
-		if runs[i] == nil {
+		if turns[i] == nil {
 			continue
 		}
-		r := medianOf(runs[i])
+		var runs []result
 		var rates []float64
-		for _, run := range runs[i] {
-			rates = append(rates, run.PerSecond)
+		for _, turn := range turns[i] {
+			runs, rates = append(runs, turn.drain), append(rates, turn.drain.PerSecond)
 		}
+		r := medianOf(runs)
 		table.add(e.name(), r.PerSecond, slices.Min(rates), slices.Max(rates), r.Relay, r.Database, r.ResidentMB, r.PrivateMB)
 		d.results.Drain = append(d.results.Drain, results.Drain{
 			Contender: contenderIDs[e.name()], Events: d.events, EventsPerSecond: r.PerSecond, EventsPerProcessCPUSecond: r.Relay,
@@ -37,7 +33,6 @@ func (d *ordinaryDay) drains(ctx context.Context) error {
 		})
 	}
 	d.print(table)
-	return errors.Join(warmUpErr, err)
 }
 
 // warmUpDrains spares the first contenders the broker's JIT compiler. Even a warm broker compiles
@@ -46,40 +41,67 @@ func (d *ordinaryDay) drains(ctx context.Context) error {
 func (d *ordinaryDay) warmUpDrains(ctx context.Context) error {
 	return d.steps.Do("drain without measuring", 0, func() error {
 		relay := entrant{newFleet(d.relay.byShard("a relay"), 1), d.plain}
-		for range min(3, d.runs) {
-			if _, err := relay.drainTurn(ctx, d.events); err != nil {
-				return fmt.Errorf("warm up for the drains: %w", err)
+		err := relay.takeTurn(ctx, steadyLoad{perSecond: warmUpRate}, func(w warmEntrant) error {
+			for range min(3, d.runs) {
+				if _, err := w.drain(ctx, d.events); err != nil {
+					return err
+				}
 			}
+			return nil
+		})
+		if err != nil {
+			return fmt.Errorf("warm up for the drains: %w", err)
 		}
 		return nil
 	})
 }
 
-func (e entrant) drainTurn(ctx context.Context, events int) (result, error) {
-	if err := e.makeBacklog(ctx, events); err != nil {
-		return result{}, err
+// drain commits a backlog in one transaction, so that the running contender gets all of it at once.
+// CPU time counts from just before that commit.
+func (w warmEntrant) drain(ctx context.Context, events int) (r result, err error) {
+	w.unsubscribe()
+	s := w.site
+	var earlier int
+	var before usage
+	err = pgx.BeginFunc(ctx, s.application, func(tx pgx.Tx) error {
+		if err := s.fillWithin(ctx, tx, w.insert(), events); err != nil {
+			return fmt.Errorf("fill the table: %w", err)
+		}
+		earlier, err = s.reader.count()
+		if err != nil {
+			return err
+		}
+		before, err = usedWith(s.services, w)
+		return err
+	})
+	if err != nil {
+		return r, err
 	}
-	return e.drainBacklog(ctx, events)
+	published, perSecond, err := s.reader.measureRate(ctx, earlier, events)
+	if err != nil {
+		return r, err
+	}
+	after, err := usedWith(s.services, w)
+	if err != nil {
+		return r, err
+	}
+	r = newResult(w.name(), published, perSecond, after.since(before))
+	r.ResidentMB, r.PrivateMB, err = peakMB(w)
+	return r, err
 }
 
-func (e entrant) makeBacklog(ctx context.Context, events int) error {
-	if err := e.beginTurn(ctx); err != nil {
+// fillWithin is fill within an open transaction. It too leaves current statistics, and nothing to
+// write to disk.
+func (s *site) fillWithin(ctx context.Context, tx pgx.Tx, insert string, events int) error {
+	for first := 0; first < events; first += fillChunk {
+		ids, names, payloads := newEvents(first, min(fillChunk, events-first))
+		if _, err := tx.Exec(ctx, insert, ids, names, payloads); err != nil {
+			return err
+		}
+	}
+	if _, err := tx.Exec(ctx, "ANALYZE outbox"); err != nil {
 		return err
 	}
-	return e.site.fill(ctx, e.insert(), events)
-}
-
-func (e entrant) drainBacklog(ctx context.Context, events int) (r result, err error) {
-	s := e.site
-	earlier, err := s.reader.count()
-	if err != nil {
-		return r, err
-	}
-	defer e.endTurn(ctx, &err)
-	r, err = drain(ctx, s.services, s.reader, earlier, events, e.resident)
-	if err != nil {
-		return r, err
-	}
-	r.ResidentMB, r.PrivateMB, err = peakMB(e)
-	return r, err
+	defer syscall.Sync()
+	return s.exec(ctx, "CHECKPOINT")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -86,12 +87,13 @@ func (t *tally) readRest(arrivals <-chan arrival) {
 	t.read(arrivals, quietTime, func() bool { return false })
 }
 
-// kills runs once. A lost event fails the run, unless Debezium has lost it.
+// kills runs once, and without a warm-up: it measures no time, and a killed process starts cold
+// anyway. A lost event fails the run, unless Debezium has lost it.
 func (d *ordinaryDay) kills(ctx context.Context) (failures error) {
 	events := max(d.events*3/4, 1)
 	table := newSheet(fmt.Sprintf("%d SIGKILLs during a drain of %d events", killsEach, events),
 		"contender", "consumer", "kills while events flowed", "lost", "duplicates", "out of order")
-	for _, e := range d.contenders() {
+	for _, e := range slices.Concat(d.fleets(d.home, twoRelaysName, tableOrderName), d.rivals) {
 		err := d.steps.Do("kill "+e.name(), 0, func() error {
 			hits, tallies, err := e.killTurn(ctx, events)
 			if err != nil {

@@ -14,11 +14,8 @@ import (
 // samples.
 const enoughCommits = 1000
 
-// The rates, in commits per second.
-var (
-	usualRates = []int{1, 20, 200}
-	busyRates  = usualRates[1:]
-)
+// usualRates are in commits per second.
+var usualRates = []int{1, 20, 200}
 
 // lengthAt is how long one run measures a rate, so that all runs together have enoughCommits. Below
 // 10 commits a second that would take minutes, so such a rate gets no p99.
@@ -68,20 +65,19 @@ func (s rateSummary) cells() []any {
 	return []any{s.reached, s.p50, p99, samples, s.databaseMS, s.processMS, s.statements / s.reached, s.roundTrips, int(s.connections), s.busyPercent}
 }
 
-// warmUpRates runs small commits unmeasured: broker and Debezium compile their code again for them.
-// Without Debezium, any contender warms the broker.
+// warmUpRates runs 15,000 small commits unmeasured, once for all runs: broker and Debezium compile
+// their code again for them, and the warm-up of a turn has too few for that. Without Debezium, a
+// relay warms the broker.
 func (d *ordinaryDay) warmUpRates(ctx context.Context) (failures error) {
-	const perSecond, longest = 1000, 15 * time.Second
+	load := d.warmUpAt(1000)
+	load.length = min(load.length, 15*time.Second)
 	cold := slices.DeleteFunc(slices.Clone(d.rivals), func(e entrant) bool { return e.site == d.home })
 	if len(cold) == 0 {
 		cold = []entrant{{newFleet(d.relay.byShard("a relay"), 1), d.home}}
 	}
 	for _, e := range cold {
 		err := d.steps.Do("warm up with "+e.name(), 0, func() error {
-			return e.takeTurn(ctx, func(arrivals <-chan arrival) error {
-				_, err := e.flow(ctx, arrivals, perSecond, min(d.lasting(longest), longest), 0)
-				return err
-			})
+			return e.takeTurn(ctx, load, func(warmEntrant) error { return nil })
 		})
 		if err != nil {
 			failures = errors.Join(failures, fmt.Errorf("warm up with %s: %w", e.name(), err))
@@ -90,71 +86,62 @@ func (d *ordinaryDay) warmUpRates(ctx context.Context) (failures error) {
 	return failures
 }
 
-func (d *ordinaryDay) ratesWithStandby(ctx context.Context) error {
-	return d.compareRates(ctx, "With a synchronous standby", d.contendersAndOther(), usualRates)
-}
-
-// ratesWithoutStandby leaves one commit a second to quietFleets.
-func (d *ordinaryDay) ratesWithoutStandby(ctx context.Context) error {
-	return d.compareRates(ctx, "One relay without a standby", d.singles(), busyRates)
-}
-
-// compareRates gives every contender the same arrival times in the same run. The rates ascend, so
-// that no measurement follows a busier one of the same turn.
-func (d *ordinaryDay) compareRates(ctx context.Context, title string, all []entrant, rates []int) error {
-	if d.commitRates != nil {
-		rates = slices.Compact(slices.Sorted(slices.Values(d.commitRates)))
+// rates returns the wanted rates in ascending order.
+func (o options) rates() []int {
+	if o.commitRates == nil {
+		return usualRates
 	}
-	runs, err := survivorsInTurn(ctx, d.bench, all, func(e entrant, run int) (map[int]atRate, error) {
-		byRate := map[int]atRate{}
-		return byRate, e.takeTurn(ctx, func(arrivals <-chan arrival) error {
-			for _, rate := range rates {
-				if rate == 1 && e.name() == pollersName { // Their polls do not depend on the rate.
-					continue
-				}
-				r, err := e.measureRate(ctx, arrivals, rate, d.lengthAt(rate), run)
-				if err != nil {
-					return err
-				}
-				byRate[rate] = r
-			}
-			return finishProfile(ctx, e.resident)
-		})
-	})
-	d.recordRates(title, all, rates, runs)
-	return err
+	return slices.Compact(slices.Sorted(slices.Values(o.commitRates)))
 }
 
-// recordRates prints and keeps the summaries. For each entrant, runs has its turns by rate.
-func (d *ordinaryDay) recordRates(title string, all []entrant, rates []int, runs [][]map[int]atRate) {
-	table := newSheet(title, append([]string{"commits/s", "contender"}, rateColumns...)...)
-	for _, rate := range rates {
+// measureRates gives every contender the same arrival times in the same run. The rates descend from
+// that of the warm-up, so that what a busy stretch leaves behind does not count as the cost of the
+// lowest rate.
+func (w warmEntrant) measureRates(ctx context.Context, o options, run int) (map[int]atRate, error) {
+	byRate := map[int]atRate{}
+	for _, rate := range slices.Backward(o.rates()) {
+		if rate == 1 && w.name() == pollersName { // Their polls do not depend on the rate.
+			continue
+		}
+		r, err := w.measureRate(ctx, steadyLoad{perSecond: rate, length: o.lengthAt(rate), seed: run})
+		if err != nil {
+			return nil, err
+		}
+		byRate[rate] = r
+	}
+	return byRate, nil
+}
+
+func (w warmEntrant) measureRate(ctx context.Context, load steadyLoad) (r atRate, err error) {
+	r.cost, err = w.site.costOf(ctx, w, func() error {
+		began := time.Now()
+		deliveries, err := w.flow(ctx, load)
+		r.latencies, r.reached = latenciesOf(deliveries), float64(len(deliveries)/perTransaction)/time.Since(began).Seconds()
+		return err
+	})
+	return r, err
+}
+
+// recordRates prints and keeps the summaries of each entrant's turns.
+func (d *ordinaryDay) recordRates(all []entrant, turns [][]turnResult) {
+	table := newSheet("Steady rates", append([]string{"commits/s", "contender"}, rateColumns...)...)
+	for _, rate := range d.rates() {
 		for i, e := range all {
-			var atThisRate []atRate
-			for _, turn := range runs[i] {
-				if r, isMeasured := turn[rate]; isMeasured {
-					atThisRate = append(atThisRate, r)
+			var runs []atRate
+			for _, turn := range turns[i] {
+				if r, isMeasured := turn.byRate[rate]; isMeasured {
+					runs = append(runs, r)
 				}
 			}
-			if len(atThisRate) == 0 {
+			if len(runs) == 0 {
 				continue
 			}
-			r := summarize(atThisRate)
+			r := summarize(runs)
 			table.add(append([]any{rate, e.name()}, r.cells()...)...)
 			d.results.Rates = append(d.results.Rates, r.asResult(e.name(), rate))
 		}
 	}
 	d.print(table)
-}
-
-func (e entrant) measureRate(ctx context.Context, arrivals <-chan arrival, rate int, d time.Duration, seed int) (r atRate, err error) {
-	r.cost, err = e.site.costOf(ctx, e, func() error {
-		began := time.Now()
-		deliveries, err := e.flow(ctx, arrivals, rate, d, seed)
-		r.latencies, r.reached = latenciesOf(deliveries), float64(len(deliveries)/perTransaction)/time.Since(began).Seconds()
-		return err
-	})
-	return r, err
 }
 
 // summarize takes medians. Percentiles are those of all runs together if one run has too few

@@ -46,7 +46,7 @@ func (b *bench) describeRun(ctx context.Context) results.Run {
 		Versions:  results.Versions{Commit: checkedOutCommit(ctx), Go: runtime.Version(), PostgreSQL: m.Postgres, Kafka: m.Kafka},
 		Sizes: results.Sizes{
 			Runs: b.runs, PayloadBytes: payloadBytes, Keys: keys, Partitions: partitions,
-			EventsPerCommit: perTransaction, Writers: applicationWriters,
+			EventsPerCommit: perTransaction, Writers: applicationWriters, WarmUpSeconds: b.warmUpAt(warmUpRate).length.Seconds(),
 		},
 	}
 	if b.peers {

@@ -31,10 +31,10 @@ func (d *ordinaryDay) takeovers(ctx context.Context) error {
 	e := wanted[0]
 	endings := []ending{{results.Kill, (*relayProcess).kill}, {results.CleanStop, (*relayProcess).stop}}
 	runs, err := survivorsInTurn(ctx, d.bench, endings, func(how ending, run int) (seconds float64, err error) {
-		err = e.takeTurn(ctx, func(arrivals <-chan arrival) error {
+		err = e.takeTurn(ctx, d.warmUpAt(takeoverRate), func(w warmEntrant) error {
 			// The runs end the relay at different moments between two heartbeats.
 			after := time.Second + time.Second*time.Duration(run)/time.Duration(d.runs)
-			wait, err := e.endOwner(ctx, arrivals, how, after, run)
+			wait, err := w.endOwner(ctx, how, after, run)
 			seconds = wait.Seconds()
 			return err
 		})
@@ -56,8 +56,8 @@ func (d *ordinaryDay) takeovers(ctx context.Context) error {
 
 // endOwner ends the fleet's largest owner under load, and returns the longest time that an event
 // waited after the signal.
-func (e entrant) endOwner(ctx context.Context, arrivals <-chan arrival, how ending, after time.Duration, seed int) (longest time.Duration, _ error) {
-	victim, err := e.resident.(*fleet).largestOwner(ctx)
+func (w warmEntrant) endOwner(ctx context.Context, how ending, after time.Duration, seed int) (longest time.Duration, _ error) {
+	victim, err := w.resident.(*fleet).largestOwner(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -70,7 +70,7 @@ func (e entrant) endOwner(ctx context.Context, arrivals <-chan arrival, how endi
 		signalled = time.Now()
 		return how.end(victim, ctx)
 	})
-	deliveries, err := e.flow(ctx, arrivals, takeoverRate, after+2*time.Second, seed)
+	deliveries, err := w.flow(ctx, steadyLoad{perSecond: takeoverRate, length: after + 2*time.Second, seed: seed})
 	if err := errors.Join(err, ender.Wait()); err != nil {
 		return 0, err
 	}

@@ -49,6 +49,28 @@ func TestRunsAreLongEnoughForAP99(t *testing.T) {
 	require.Equal(t, 2*time.Second, options{runs: 3, seconds: 2}.lengthAt(20))
 }
 
+func TestContenderPublishesFor20SecondsBeforeItIsMeasured(t *testing.T) {
+	// The contender needs 3 s to start, which must not count as publishing.
+	const startsAfter = 3 * time.Second
+	publishingWith := func(o options) (publishing time.Duration, commits int) {
+		var now time.Duration
+		require.NoError(t, warmUp(o.warmUpAt(warmUpRate), func(l steadyLoad) ([]delivery, error) {
+			n := len(randomArrivals(l.perSecond, l.length, l.seed))
+			now, commits = now+l.length, commits+n
+			if n > 0 {
+				now = max(now, startsAfter)
+			}
+			return nil, nil
+		}))
+		return now - startsAfter, commits
+	}
+	for seconds, want := range map[int]int{0: 20, 60: 20, 2: 2} {
+		publishing, commits := publishingWith(options{seconds: seconds})
+		require.Equal(t, time.Duration(want)*time.Second, publishing, "BENCH_SECONDS=%d", seconds)
+		require.GreaterOrEqual(t, commits, 200*want, "BENCH_SECONDS=%d", seconds)
+	}
+}
+
 func TestMedianOfTwoRunsIsTheirMean(t *testing.T) {
 	require.InDelta(t, 3, median([]float64{4, 2}), 0)
 }
@@ -122,11 +144,11 @@ func TestSegmentsReceivedByPort(t *testing.T) {
 
 func TestPartsAndRates(t *testing.T) {
 	t.Setenv("BENCH", everyday)
-	t.Setenv("BENCH_PARTS", "rates,quiet")
+	t.Setenv("BENCH_PARTS", "rates,idle")
 	t.Setenv("BENCH_RATES", "200,20")
 	o, err := readOptions()
 	require.NoError(t, err)
-	require.True(t, o.wantsPart(quietPart))
+	require.True(t, o.wantsPart(idlePart))
 	require.False(t, o.wantsPart(drainPart))
 	require.Equal(t, []int{200, 20}, o.commitRates)
 

@@ -13,7 +13,8 @@ import (
 )
 
 // triggerCost compares writers at full load with the trigger and without. Their server has no
-// standby, because the trigger is silent beside one.
+// standby, because the trigger is silent beside one. Each relay has a single turn for all runs,
+// because a warm-up takes seven times as long as a run.
 func (d *ordinaryDay) triggerCost(ctx context.Context) error {
 	if !d.wants(singleName) {
 		return nil
@@ -21,15 +22,23 @@ func (d *ordinaryDay) triggerCost(ctx context.Context) error {
 	with := newFleet(d.relay.byShard("writers with the trigger"), 1)
 	without := newFleet(d.relay.byShard("writers without the trigger"), 1)
 	without.wakeUp.Mode = settings.WakeUpPoll
-	runs, err := inTurn(ctx, d.bench, []entrant{{with, d.plain}, {without, d.plain}}, func(e entrant, _ int) (perSecond float64, err error) {
-		err = e.whileRunning(ctx, func() (err error) {
-			perSecond, err = e.writeAtFullLoad(ctx, d.lasting(3*time.Second))
-			return err
+	var runs [2][]float64
+	for i, e := range []entrant{{with, d.plain}, {without, d.plain}} {
+		err := d.steps.Do("measure "+e.name(), 0, func() error {
+			return e.takeTurn(ctx, d.warmUpAt(warmUpRate), func(w warmEntrant) error {
+				for range d.runs {
+					perSecond, err := w.writeAtFullLoad(ctx, d.lasting(3*time.Second))
+					if err != nil {
+						return err
+					}
+					runs[i] = append(runs[i], perSecond)
+				}
+				return nil
+			})
 		})
-		return perSecond, err
-	})
-	if err != nil {
-		return err
+		if err != nil {
+			return fmt.Errorf("measure %s: %w", e.name(), err)
+		}
 	}
 	r := results.TriggerCost{WithTriggerPerSecond: median(runs[0]), WithoutTriggerPerSecond: median(runs[1])}
 	table := newSheet(fmt.Sprintf("Commits/s of %d writers beside a relay", applicationWriters), "with the trigger", "without", "ratio")
@@ -41,8 +50,9 @@ func (d *ordinaryDay) triggerCost(ctx context.Context) error {
 
 // writeAtFullLoad commits single events as fast as the writers can, and waits until all are
 // published. The rate includes the time in which a waiting relay adapts to the load.
-func (e entrant) writeAtFullLoad(ctx context.Context, d time.Duration) (perSecond float64, _ error) {
-	earlier, err := e.site.reader.count()
+func (w warmEntrant) writeAtFullLoad(ctx context.Context, d time.Duration) (perSecond float64, _ error) {
+	w.unsubscribe()
+	earlier, err := w.site.reader.count()
 	if err != nil {
 		return 0, err
 	}
@@ -53,7 +63,7 @@ func (e entrant) writeAtFullLoad(ctx context.Context, d time.Duration) (perSecon
 		group.Go(func() error {
 			for time.Since(began) < d {
 				ids, names, payloads := newEvents(int(count.Add(1)), 1)
-				if _, err := e.site.application.Exec(writing, e.insert(), ids, names, payloads); err != nil {
+				if _, err := w.site.application.Exec(writing, w.insert(), ids, names, payloads); err != nil {
 					return err
 				}
 			}
@@ -64,6 +74,6 @@ func (e entrant) writeAtFullLoad(ctx context.Context, d time.Duration) (perSecon
 		return 0, err
 	}
 	perSecond = float64(count.Load()) / time.Since(began).Seconds()
-	_, _, err = e.site.reader.awaitRecords(ctx, earlier+int(count.Load()))
+	_, _, err = w.site.reader.awaitRecords(ctx, earlier+int(count.Load()))
 	return perSecond, err
 }

@@ -115,15 +115,19 @@ func (o *relayProcess) awaitReady(ctx context.Context) error {
 	})
 }
 
-// awaitDivision waits until all members are ready, and every shard has an owner that keeps it.
-// On a calm table the division may be even, or leave some relays without shards.
-func (f *fleet) awaitDivision(ctx context.Context, s *services) error {
-	const steadyFor = 2 * time.Second // A relay notices a newcomer within 1.5 s.
+func (f *fleet) awaitReady(ctx context.Context) error {
 	for _, member := range f.members {
 		if err := member.awaitReady(ctx); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// awaitDivision waits until every shard has an owner that keeps it. On a calm table the division
+// may be even, or leave some relays without shards.
+func (f *fleet) awaitDivision(ctx context.Context, s *services) error {
+	const steadyFor = 2 * time.Second // A relay notices a newcomer within 1.5 s.
 	var last []int
 	changed := time.Now()
 	return retry(ctx, func() error {

@@ -56,8 +56,7 @@ const (
 const (
 	ratesPart    = "rates"
 	takeoverPart = "takeover"
-	singlePart   = "single"
-	quietPart    = "quiet"
+	idlePart     = "idle"
 	drainPart    = "drain"
 	writersPart  = "writers"
 	insertsPart  = "inserts"
@@ -67,7 +66,7 @@ const (
 )
 
 var partsOf = map[string][]string{
-	everyday: {ratesPart, takeoverPart, singlePart, quietPart, drainPart, writersPart, insertsPart, killsPart},
+	everyday: {ratesPart, takeoverPart, idlePart, drainPart, writersPart, insertsPart, killsPart},
 	scaling:  {cpuPart, distancePart},
 }
 

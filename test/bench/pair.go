@@ -59,3 +59,25 @@ func drainTogether(ctx context.Context, pair [2]entrant, events, run int) (got [
 	err := group.Wait()
 	return got, err
 }
+
+func (e entrant) makeBacklog(ctx context.Context, events int) error {
+	if err := e.beginTurn(ctx); err != nil {
+		return err
+	}
+	return e.site.fill(ctx, e.insert(), events)
+}
+
+func (e entrant) drainBacklog(ctx context.Context, events int) (r result, err error) {
+	s := e.site
+	earlier, err := s.reader.count()
+	if err != nil {
+		return r, err
+	}
+	defer e.endTurn(ctx, &err)
+	r, err = drain(ctx, s.services, s.reader, earlier, events, e.resident)
+	if err != nil {
+		return r, err
+	}
+	r.ResidentMB, r.PrivateMB, err = peakMB(e)
+	return r, err
+}

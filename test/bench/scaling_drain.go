@@ -25,6 +25,9 @@ const copyBacklog = `INSERT INTO outbox (event_id, key, payload) SELECT * FROM s
 func (f limitedFleet) drain(ctx context.Context, s *site, events int) (r fleetRun, err error) {
 	relays := newFleet(f.relay, f.size)
 	err = entrant{relays, s}.whileRunning(ctx, func() error {
+		if err := relays.awaitDivision(ctx, s.services); err != nil {
+			return err
+		}
 		for i, limit := range f.limits[:min(len(f.limits), f.size)] {
 			if err := limit.add(relays.members[i].relay.PID()); err != nil {
 				return err

@@ -100,6 +100,9 @@ type Sizes struct {
 	EventsPerCommit int `json:"eventsPerCommit"`
 	// Writers is the number of connections with which the application commits.
 	Writers int `json:"writers"`
+	// WarmUpSeconds is how long a contender has published before each of its measurements, except the
+	// kills.
+	WarmUpSeconds float64 `json:"warmUpSeconds,omitempty"`
 }
 
 // Contender identifies a measured program with its configuration.
