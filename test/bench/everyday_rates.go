@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -33,6 +34,9 @@ type atRate struct {
 	latencies []time.Duration
 	// reached is the commits per second; it is below the rate if the machine cannot keep up.
 	reached float64
+	// owners counts the relays that have shards at the end. A backlog of one second spreads the shards
+	// for minutes, and two working relays cost more than one.
+	owners int
 }
 
 // rateSummary sums up the runs at one rate.
@@ -45,11 +49,15 @@ type rateSummary struct {
 	commits int
 	// isPooled means that the percentiles are those of all runs together, and not medians.
 	isPooled bool
+	// p99ByRun is nil if isPooled.
+	p99ByRun []float64
+	// owners is the most of any run.
+	owners int
 }
 
 // rateColumns are the titles of a rateSummary's cells.
 var rateColumns = []string{
-	"commits/s reached", "p50 ms", "p99 ms", "commits sampled",
+	"commits/s reached", "p50 ms", "p99 ms", "p99 by run", "commits sampled", "relays at work",
 	"database CPU ms/s", "process CPU ms/s", "statements/commit", "round trips/s", "connections", "machine busy %",
 }
 
@@ -62,7 +70,11 @@ func (s rateSummary) cells() []any {
 	if s.p99 > 0 {
 		p99 = s.p99
 	}
-	return []any{s.reached, s.p50, p99, samples, s.databaseMS, s.processMS, s.statements / s.reached, s.roundTrips, int(s.connections), s.busyPercent}
+	byRun := strings.Trim(fmt.Sprintf("%.1f", s.p99ByRun), "[]")
+	return []any{
+		s.reached, s.p50, p99, byRun, samples, s.owners,
+		s.databaseMS, s.processMS, s.statements / s.reached, s.roundTrips, int(s.connections), s.busyPercent,
+	}
 }
 
 // warmUpRates runs 15,000 small commits unmeasured, once for all runs: broker and Debezium compile
@@ -119,6 +131,12 @@ func (w warmEntrant) measureRate(ctx context.Context, load steadyLoad) (r atRate
 		r.latencies, r.reached = latenciesOf(deliveries), float64(len(deliveries)/perTransaction)/time.Since(began).Seconds()
 		return err
 	})
+	f, isFleet := w.resident.(*fleet)
+	if err != nil || !isFleet {
+		return r, err
+	}
+	shares, err := f.shares(ctx, w.site.services)
+	r.owners = len(shares)
 	return r, err
 }
 
@@ -148,14 +166,16 @@ func (d *ordinaryDay) recordRates(all []entrant, turns [][]turnResult) {
 // commits, and there is no p99 if all together have too few.
 func summarize(runs []atRate) rateSummary {
 	var pooled []time.Duration
+	var owners int
 	for _, run := range runs {
-		pooled = append(pooled, run.latencies...)
+		pooled, owners = append(pooled, run.latencies...), max(owners, run.owners)
 	}
 	s := rateSummary{
 		cost:     medianCost(runs, func(r atRate) cost { return r.cost }),
 		reached:  medianBy(runs, func(r atRate) float64 { return r.reached }),
 		commits:  len(pooled) / perTransaction,
 		isPooled: len(runs[0].latencies)/perTransaction < enoughCommits,
+		owners:   owners,
 	}
 	if s.isPooled {
 		all := percentilesOf(pooled)
@@ -166,6 +186,9 @@ func summarize(runs []atRate) rateSummary {
 		return s
 	}
 	s.p50 = medianBy(runs, func(r atRate) float64 { return percentilesOf(r.latencies).P50 })
-	s.p99 = medianBy(runs, func(r atRate) float64 { return percentilesOf(r.latencies).P99 })
+	for _, run := range runs {
+		s.p99ByRun = append(s.p99ByRun, percentilesOf(run.latencies).P99)
+	}
+	s.p99 = median(slices.Clone(s.p99ByRun))
 	return s
 }

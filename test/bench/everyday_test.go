@@ -34,7 +34,7 @@ func TestP99NeedsAThousandCommits(t *testing.T) {
 	}
 	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, commits: 999, isPooled: true}, summarize(runs(333)))
 	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 9, commits: 1002, isPooled: true}, summarize(runs(334)))
-	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 2, commits: 3000}, summarize(runs(1000)))
+	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 2, p99ByRun: []float64{1, 9, 2}, commits: 3000}, summarize(runs(1000)))
 }
 
 func TestRunsAreLongEnoughForAP99(t *testing.T) {
