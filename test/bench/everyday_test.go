@@ -71,6 +71,12 @@ func TestContenderPublishesFor20SecondsBeforeItIsMeasured(t *testing.T) {
 	}
 }
 
+func TestEventIsRecognizedInJSONAndAvro(t *testing.T) {
+	id := uuid.New()
+	require.Equal(t, id, eventOf([]byte(`{"event":"`+id.String()+`"}`)))
+	require.Equal(t, id, eventOf([]byte("\x00\x00\x00\x00\x01\x48"+id.String()+"\x0akey-1")))
+}
+
 func TestMedianOfTwoRunsIsTheirMean(t *testing.T) {
 	require.InDelta(t, 3, median([]float64{4, 2}), 0)
 }

@@ -198,10 +198,14 @@ func read(ctx context.Context, partition sarama.PartitionConsumer, arrivals chan
 	}
 }
 
-// eventOf finds the identity with which a payload of package load begins; the
+// eventOf finds the identity with which a payload of package load or an order in Avro begins; the
 // zero one when there is none.
 func eventOf(payload []byte) uuid.UUID {
-	const start, length = len(`{"event":"`), 36
+	const length = 36
+	start := len(`{"event":"`)
+	if len(payload) > 0 && payload[0] == 0 {
+		start = 6 // The registry's header has five bytes, and the length of the string one.
+	}
 	if len(payload) < start+length {
 		return uuid.UUID{}
 	}
