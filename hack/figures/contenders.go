@@ -13,8 +13,8 @@ var compared = []results.Contender{
 	results.TwoRelays, results.TwoRelaysTableOrder, results.Debezium, results.DebeziumExactlyOnce, results.TwoPollers,
 }
 
-// names gives each contender with its delivery mode. That of Table ordering, exactly once, would not
-// fit into the charts.
+// names gives each contender with its delivery mode. That of Table ordering, exactly once, would
+// not fit into the charts.
 var names = map[results.Contender]string{
 	results.TwoRelays:           "Two relays, exactly once",
 	results.TwoRelaysTableOrder: "Two relays, Table ordering",

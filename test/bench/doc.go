@@ -101,7 +101,7 @@
 //	          connection, without a relay and without waiting for the disk
 //	kills     once, and without a warm-up: lost events, duplicates and events out of order after
 //	          three SIGKILLs and restarts in a drain of three quarters of BENCH_EVENTS with 1,000
-//	          keys; pollers are killed in turn, and an event that Debezium loses does not fail the run
+//	          keys; pollers are killed in turn, and an event that Debezium loses is no failure
 //
 // BENCH_RATES=20,200 replaces the rates, and BENCH_ONLY selects by the names above. This is one
 // short measurement, with short warm-ups:
@@ -124,6 +124,7 @@
 //	              and latency says little
 //	p50, p99      from just before COMMIT to a consumer; of all runs together if one has under 1,000
 //	              commits, and no p99 if all together have under 1,000
+//	at work       the most relays that had shards at the end of a run; two cost more than one
 //	events/s      from the topic's offsets; with Kafka transactions the committed ones, less the
 //	              share of their markers
 //	database CPU  the CPU clocks of all server processes, the writers' and the WAL sender's too, but
