@@ -45,11 +45,11 @@ type Topic struct {
 	Lacking        int  `json:"lacking,omitempty"`
 	MayBeCompacted bool `json:"mayBeCompacted,omitempty"`
 	WithoutMark    bool `json:"withoutMark,omitempty"`
-	// Sample is set if the topic has records and none was compared, or if only some match by content.
+	// Sample is set if none of the records was compared, or if only some match by content.
 	Sample *Sample `json:"sample,omitempty"`
 }
 
-// Sample describes a topic's newest record without a row, and one that relays would make of any row.
+// Sample describes the newest record without a row, and one that relays would make of any row.
 type Sample struct {
 	InTopic   string `json:"inTopic"`
 	FromRelay string `json:"fromRelay"`
