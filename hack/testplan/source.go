@@ -118,7 +118,7 @@ func (s *source) addUses(user symbol, declaration ast.Node, file *ast.File, impo
 			}
 			return false
 		case *ast.Ident:
-			if isLocal := node.Obj != nil && file.Scope.Lookup(node.Name) != node.Obj; !isLocal { //nolint:staticcheck // Names suffice.
+			if isLocal := node.Obj != nil && file.Scope.Lookup(node.Name) != node.Obj; !isLocal {
 				add(symbol{user.pkg, node.Name})
 			}
 		}
