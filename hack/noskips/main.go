@@ -29,8 +29,8 @@ type printer struct {
 	out       io.Writer
 	isVerbose bool
 	// held has the output of each package, without that of the tests that have passed.
-	held    map[string][]event
-	skipped []string
+	held            map[string][]event
+	skipped, failed []string
 }
 
 func run(in io.Reader, out io.Writer, args []string) error {
@@ -50,6 +50,9 @@ func run(in io.Reader, out io.Writer, args []string) error {
 	}
 	if err := lines.Err(); err != nil {
 		return err
+	}
+	if len(p.failed) > 0 { // Their output may be far above. The status of go test reports the failure.
+		fmt.Fprintln(out, "These tests have failed:\n  "+strings.Join(p.failed, "\n  "))
 	}
 	if len(p.skipped) > 0 {
 		return errors.New("no test may be skipped, but these were:\n  " + strings.Join(p.skipped, "\n  "))
@@ -87,6 +90,8 @@ func (p *printer) handle(e event) {
 		p.endPackage(e)
 	case e.Action == "pass":
 		p.held[e.Package] = slices.DeleteFunc(p.held[e.Package], func(line event) bool { return line.Test == e.Test })
+	case e.Action == "fail":
+		p.failed = append(p.failed, e.Package+" "+e.Test)
 	case e.Action == "skip":
 		p.skipped = append(p.skipped, e.Package+" "+e.Test)
 	}

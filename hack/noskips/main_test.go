@@ -59,5 +59,6 @@ func TestSkipsFailAndFailuresStayVisible(t *testing.T) {
 	out, _ = filter("Passes|Fails|Exits") // The status of go test reports the failure.
 	require.Contains(t, out, "the cause")
 	require.Contains(t, out, "last words")
+	require.Contains(t, out, "These tests have failed:\n  sample TestFails\n")
 	require.NotContains(t, out, "chatter")
 }
