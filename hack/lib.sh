@@ -190,7 +190,7 @@ compile_quickly() {
 	export GOFLAGS=$flags
 }
 
-# Tests and linter share one build cache. The relay and its libraries stay optimised: tests have time limits.
+# Demo, tests and linter share one build cache. The relay and its libraries stay optimised: tests have time limits.
 use_test_flags() { compile_quickly k8s.io/... sigs.k8s.io/...; }
 
 # compile ARGUMENTS... is go for commands that only compile: a third faster when the compiler rarely collects garbage.
