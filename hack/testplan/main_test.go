@@ -35,6 +35,10 @@ func TestCoreHasTheNamedTestsAndThoseWithoutAServer(t *testing.T) {
 			func TestMain() {}
 			func TestPlain() { need := service.Port; need() }
 			func FuzzPlain() {}
+			func ExampleOnlyCompiled() {}
+			func ExampleRun() {
+				// Output:
+			}
 			func TestNamed() { need() }
 			func TestFurther() { service.Need() }
 			func TestNew() { fixture{}.start() }`,
@@ -51,7 +55,7 @@ func TestCoreHasTheNamedTestsAndThoseWithoutAServer(t *testing.T) {
 	for _, found := range tests {
 		parts[found.isCore] = append(parts[found.isCore], found.name)
 	}
-	assert.Equal(t, []string{"TestPlain", "FuzzPlain", "TestNamed"}, parts[true])
+	assert.Equal(t, []string{"TestPlain", "FuzzPlain", "ExampleRun", "TestNamed"}, parts[true])
 	assert.Equal(t, []string{"TestFurther", "TestNew", "TestNew"}, parts[false])
 
 	require.NoError(t, os.WriteFile(filepath.Join(root, invariantsPage), []byte("\n## Tests\n| I1 | `a` | `TestSlow` |\n"), 0o600))

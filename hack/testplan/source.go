@@ -3,12 +3,14 @@ package main
 import (
 	"fmt"
 	"go/ast"
+	"go/doc"
 	"go/parser"
 	"go/token"
 	"os"
 	"os/exec"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -63,13 +65,24 @@ func (s *source) markUsers(used symbol, marked map[symbol]bool) {
 	}
 }
 
-var testFunction = regexp.MustCompile(`^(Test|Fuzz|Example)($|[^a-z])`)
+var testFunction = regexp.MustCompile(`^(Test|Fuzz)($|[^a-z])`)
+
+// isRunByGoTest is false for an example without an output comment, which is only compiled.
+func isRunByGoTest(function string, examples []*doc.Example) bool {
+	if testFunction.MatchString(function) {
+		return function != "TestMain"
+	}
+	return slices.ContainsFunc(examples, func(e *doc.Example) bool {
+		return function == "Example"+e.Name && (e.Output != "" || e.EmptyOutput)
+	})
+}
 
 func (s *source) read(pkg, filename string) error {
-	file, err := parser.ParseFile(token.NewFileSet(), filename, nil, 0)
+	file, err := parser.ParseFile(token.NewFileSet(), filename, nil, parser.ParseComments)
 	if err != nil {
 		return err
 	}
+	isTestFile, examples := strings.HasSuffix(filename, "_test.go"), doc.Examples(file)
 	imports := map[string]string{}
 	for _, spec := range file.Imports {
 		imported := strings.Trim(spec.Path.Value, `"`)
@@ -83,10 +96,9 @@ func (s *source) read(pkg, filename string) error {
 		switch node := node.(type) {
 		case *ast.FuncDecl:
 			declared := symbol{pkg, node.Name.Name}
-			isTest := strings.HasSuffix(filename, "_test.go") && testFunction.MatchString(declared.name)
 			if node.Recv != nil {
 				declared.name = "." + declared.name
-			} else if isTest && declared.name != "TestMain" {
+			} else if isTestFile && isRunByGoTest(declared.name, examples) {
 				s.tests = append(s.tests, test{symbol: declared})
 			}
 			s.addUses(declared, node, file, imports)
