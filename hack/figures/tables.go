@@ -193,7 +193,7 @@ func avroTable(run results.Run) table {
 }
 
 func memoryTable(run results.Run) table {
-	t := newTable("peak of the largest process during the drain", "private MB", "resident MB")
+	t := newTable("peak of the largest process since its start", "private MB", "resident MB")
 	for _, c := range compared {
 		if d := run.DrainOf(c); d.Contender == c {
 			t.add(names[c], measured(d.PrivateMB), measured(d.PeakMB))

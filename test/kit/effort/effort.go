@@ -1,5 +1,5 @@
-// Package effort sizes the tests that run small and seeded in `make test`, and in full in `make
-// verify`.
+// Package effort sizes the tests that run small and seeded in `make test-all`, and in full in
+// `make verify`.
 package effort
 
 import (
