@@ -204,6 +204,8 @@ safeguards_1/mutations() {
 	go run ./hack/mutations
 }
 
+# The detector itself can crash in a test with fake time, with "ThreadSanitizer: CHECK failed" (go.dev/issue/78156).
+# That reports no race, but the package's remaining tests have not run, so run it again.
 safeguards_2/races() {
 	has gcc || install_packages gcc libc6-dev
 	CGO_ENABLED=1 go_test -p 2 -race ./relay/... ./controllers/... ./cmd/...
