@@ -33,12 +33,12 @@ func TestMissingGoUnderSudoSuggestsKeepingThePath(t *testing.T) {
 	newCheckout(t).fails("SUDO_USER=ada make demo", `sudo env "PATH=$PATH" make demo`)
 }
 
-// newCheckoutWithGo has enough disk space, and a go command that creates the file "compiled" and
-// fails if it is given any work.
+// newCheckoutWithGo has enough disk space, and a go command that writes its GOFLAGS to the file
+// "compiled" and fails if it is given any work.
 func newCheckoutWithGo(t *testing.T) checkout {
 	t.Helper()
 	c := newCheckout(t)
-	c.fake("bin/go", `[ "$1" = env ] || { touch "$HOME/compiled"; exit 1; }; echo "$HOME/go"`)
+	c.fake("bin/go", `[ "$1" = env ] || { echo "$GOFLAGS" >"$HOME/compiled"; exit 1; }; echo "$HOME/go"`)
 	c.fake("bin/df", "echo 90000M")
 	return c
 }
@@ -61,4 +61,19 @@ func TestNPMOfWindowsCountsAsMissing(t *testing.T) {
 	c.write("bin/npm.cmd", "")
 	c.fails("make demo", "Node.js for Linux")
 	c.fails("make test", "--no-install-recommends npm ")
+}
+
+func TestDemoSharesTheFlagsOfTheTestsOnlyWithACluster(t *testing.T) {
+	c := newCheckoutWithGo(t)
+	c.fake("bin/npm", "exit 1")
+	c.fake("hack/cluster/cluster", `echo "$CLUSTER"`)
+	flagsOf := func(line string) string {
+		c.fails(line, "Go modules cannot be downloaded")
+		flags, err := os.ReadFile(c.path("compiled"))
+		require.NoError(t, err)
+		return string(flags)
+	}
+	ofTests := flagsOf(". hack/lib.sh; use_test_flags; download_modules .")
+	require.Equal(t, ofTests, flagsOf("CLUSTER=kind make demo"))
+	require.Contains(t, flagsOf("CLUSTER=none make demo"), "-gcflags=all=-dwarf=false -c=1 -N -l")
 }
