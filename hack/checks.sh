@@ -16,7 +16,7 @@ CHECKS=(
 	versions_1/postgres{15,16,17,19}
 	versions_2/{kafka33,kafka36,kafka44,kubernetes133,kubernetes137}
 	ecosystem/{debezium,libraries,schema_registry,addons,gitops,cloudnativepg}
-	manual/{local,cluster,examples,screenshots,make_targets}
+	manual/{local,cluster,examples,screenshots,make_targets,new_machine}
 	safeguards_1/mutations
 	safeguards_2/{races,fuzz}
 	release/{snapshot,macos,vulnerabilities}
@@ -24,7 +24,7 @@ CHECKS=(
 )
 
 # These compile the programs as a release does, or choose their own flags.
-WITHOUT_TEST_FLAGS=(operator/fleets cluster/kind ecosystem/addons ecosystem/cloudnativepg safeguards_1/mutations release/{snapshot,macos})
+WITHOUT_TEST_FLAGS=(operator/fleets cluster/kind ecosystem/addons ecosystem/cloudnativepg manual/new_machine safeguards_1/mutations release/{snapshot,macos})
 
 need_npm() { has npm || install_packages npm; }
 need_jdk() { has javac || install_packages default-jdk-headless; }
@@ -197,6 +197,9 @@ manual/make_targets() {
 	make cluster-down
 	hack/test ./test/docs -v -run '^TestLinksResolve$' | grep -e '^--- PASS: TestLinksResolve ('
 }
+
+# The README's commands, on a new Debian that has only what the README names.
+manual/new_machine() { test/newmachine/run; }
 
 # The tests must catch each injected defect. Most of the time goes into compiling our packages again for each.
 safeguards_1/mutations() {
