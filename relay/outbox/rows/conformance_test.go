@@ -12,9 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
 
-func TestConformance(t *testing.T) {
-	t.Parallel()
-	outboxtest.Run(t, outboxtest.Subject{
+func conformanceSubject() outboxtest.Subject {
+	return outboxtest.Subject{
 		Preset: settings.PresetRelayfleet,
 		Open: func(t *testing.T, db *postgres.DB, config sqlstore.Config) outboxtest.Store {
 			store, err := rows.New(db, rows.Config(config))
@@ -24,5 +23,15 @@ func TestConformance(t *testing.T) {
 		ExpireLeases: func(_ *testing.T, o *outboxtest.Outbox) {
 			o.Exec("UPDATE outbox SET lease_until = now() WHERE status = 'INPROGRESS'")
 		},
-	})
+	}
+}
+
+func TestConformance(t *testing.T) {
+	t.Parallel()
+	outboxtest.Run(t, conformanceSubject())
+}
+
+func TestStoreGoesByTheDatabasesClock(t *testing.T) {
+	t.Parallel()
+	outboxtest.RunWithSteppedClock(t, conformanceSubject())
 }

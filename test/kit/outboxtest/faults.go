@@ -115,8 +115,9 @@ func lostCommits(t *testing.T, f fixture) {
 	r.Await("a4 a5 a6 a7")
 }
 
-// databaseClock shows that only the database's clock decides ages and retries.
-func databaseClock(t *testing.T, subject Subject) {
+// RunWithSteppedClock shows that only the database's clock decides ages and retries. It is not part
+// of Run, because it needs libfaketime, which `make test` does not ask for.
+func RunWithSteppedClock(t *testing.T, subject Subject) {
 	const day = 24 * time.Hour
 	clock := newClock(t)
 	server := startOwnServer(t, clock.Environment())

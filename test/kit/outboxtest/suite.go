@@ -40,7 +40,7 @@ type testCase struct {
 func Run(t *testing.T, subject Subject) {
 	for name, part := range map[string]func(*testing.T, Subject){
 		"plain table": plainTable, "partitioned table": partitionedTable, "mappings": runMappings,
-		"database clock": databaseClock, "failover": failover, "replay wakes relays": replayWakesRelays,
+		"failover": failover, "replay wakes relays": replayWakesRelays,
 		"bad rows": badRows, "slow row": slowRow, "overload": overload, "survivors": survivals,
 		"hidden rows": hiddenRows, "unreadable ids": unreadableIDs, "refusing rows": refusingRows, "long list": longList,
 		"interference": plainInterference, "interference in partitions": partitionedInterference, "lost settle response": lostSettleResponse,
