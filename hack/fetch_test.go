@@ -51,6 +51,17 @@ func TestWithoutMicromambaOfficialBinariesAreFetchedOnce(t *testing.T) {
 	c.succeeds(`"$(hack/fetch kubernetes)/etcd"`, "unpacked")
 }
 
+func TestOnARMEtcdIsTheOfficialBinaryEvenWithMicromamba(t *testing.T) {
+	c := newCheckout(t)
+	c.serveReleases()
+	c.fake("arm/uname", `if [ "$1" = -m ]; then echo aarch64; else echo Linux; fi`)
+	c.fake("bin/micromamba", `[[ $* != *etcd* ]] || exit 1
+		for name in kube{-apiserver,-controller-manager,-scheduler,let,adm,ctl}; do echo echo from conda >$name; chmod +x $name; done`)
+	const folder = `"$(PATH=$HOME/arm:$PATH hack/fetch kubernetes)"`
+	c.succeeds(folder+"/etcd", "unpacked")
+	c.succeeds(folder+"/kube-apiserver", "from conda")
+}
+
 func TestChecksumMismatchIsRejectedAndNotCached(t *testing.T) {
 	c := newCheckout(t)
 	c.serveReleases()

@@ -13,7 +13,8 @@ has() {
 }
 
 [ "$(uname)" = Linux ] || die "this command needs Linux. Run it in a virtual machine, or in WSL 2 on Windows." \
-	"To try Relayfleet without Linux, follow the quickstart on a laptop: docs/quickstart.md."
+	"To try Relayfleet without Linux, follow the quickstart on a laptop: docs/quickstart.md." \
+	"'make test-unit' runs the tests that need only Go."
 shopt -s inherit_errexit
 unset CDPATH
 umask 022 # Under root, PostgreSQL runs as another user, who has to enter the cache.
@@ -148,12 +149,22 @@ install_service_tools() {
 	if may_install; then install_packages "${packages[@]}"; fi
 }
 
+# conda-forge has etcd 3.4 only for amd64.
+etcd_is_on_conda() { [ "$ARCH" = amd64 ]; }
+
+need_java_17() {
+	[[ $(java -version 2>&1) =~ version\ \"([0-9]+) ]] || die "'java -version' fails. Install Java 17 or newer."
+	((BASH_REMATCH[1] >= 17)) || die "Kafka needs Java 17 or newer, and the java on the PATH is older."
+}
+
 # install_core_programs installs the programs that `make test` needs, or prints one command for all of them.
 install_core_programs() {
 	local packages
 	mapfile -t packages < <(missing_service_tools)
-	has micromamba || has curl || packages+=(curl)
+	{ has micromamba && etcd_is_on_conda; } || has curl || packages+=(curl)
+	! has dpkg-query || packages+=(ca-certificates)
 	install_packages "${packages[@]}"
+	need_java_17
 }
 
 # install_test_programs installs the programs that `make test-all` runs and hack/fetch does not have, or prints one command for all of them.

@@ -27,6 +27,7 @@ func TestOtherSystemsArePointedToTheQuickstart(t *testing.T) {
 	c := newCheckout(t)
 	c.fake("mac/uname", "echo Darwin")
 	c.fails("PATH=$HOME/mac:$PATH make demo", "docs/quickstart.md")
+	c.fails("PATH=$HOME/mac:$PATH make test", "make test-unit")
 }
 
 func TestMissingGoUnderSudoSuggestsKeepingThePath(t *testing.T) {
@@ -51,6 +52,19 @@ func TestMissingPackagesAreNamedInOneCommandBeforeCompiling(t *testing.T) {
 	c.fails("make test", install+"npm default-jre-headless maven curl\n")
 	c.fails("make test-all", install+"npm default-jre-headless maven curl kcat openssl postgresql-client")
 	c.fails("make demo", install+"curl npm\n")
+	require.NoFileExists(t, c.path("compiled"))
+}
+
+func TestOldJavaAndMissingCertificatesAreNamedBeforeCompiling(t *testing.T) {
+	c := newCheckoutWithGo(t)
+	c.fake("bin/npm", "exit 1")
+	c.fake("bin/mvn", "exit 1")
+	for _, version := range []string{"1.8.0_412", "11.0.23"} {
+		c.fake("bin/java", `echo 'openjdk version "`+version+`" 2024-04-16' >&2`)
+		c.fails("make test", "Kafka needs Java 17 or newer")
+	}
+	c.fake("bin/dpkg-query", "exit 1")
+	c.fails("make test", "--no-install-recommends ca-certificates\n")
 	require.NoFileExists(t, c.path("compiled"))
 }
 
