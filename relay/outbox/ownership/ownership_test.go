@@ -214,11 +214,15 @@ func TestOwnershipSessionReconnectsAtConnectionLimit(t *testing.T) {
 func TestTakeoverWaitsForRunningClaim(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
-	first := newRelay(t, d, 1, 7)
+	// The claim has to wait until the other relay is refused, which can outlast the default timeouts
+	// on a busy machine.
+	config := d.Config()
+	config.LockTimeout, config.StatementTimeout = time.Minute, time.Minute
+	first := relayOn(t, database.Open(t, config), d, 1, 7)
 	first.requireOwns()
 	database.Exec(t, d.Owner, "SELECT pg_advisory_lock(42)")
 	claimed := make(chan error, 1)
-	go func() { claimed <- first.claim(context.Background(), "SELECT pg_advisory_xact_lock(42)") }()
+	go func() { claimed <- first.claim(t.Context(), "SELECT pg_advisory_xact_lock(42)") }()
 	require.Eventually(t, func() bool {
 		return database.Query[int](t, d.Owner, "SELECT count(*)::int FROM pg_locks WHERE objid = 42 AND NOT granted") == 1
 	}, waitTimeout, pollInterval)

@@ -1,7 +1,6 @@
 package shards_test
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -71,14 +71,17 @@ func TestLateWriteOfThePreviousOwnerIsSeenOrRefused(t *testing.T) {
 	for level, isSeen := range map[string]bool{"ROW": true, "STATEMENT": false} { // A row's trigger runs with the row locked.
 		t.Run(level, func(t *testing.T) {
 			q := newJournaledQueue(t)
+			// The write has to wait for the whole takeover, which can outlast the default of 2 s on a
+			// busy machine. A lock timeout also returns ErrOvertaken, and would pass for a refusal.
+			q.openPool(func(c *postgres.Config) { c.LockTimeout = time.Hour })
 			first := q.idleRelay()
 			q.Insert("a1")
 			b := first.Claim()
 			q.Exec(`CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
 					IF current_query() LIKE '%journal_write%' THEN PERFORM pg_advisory_xact_lock_shared(1); END IF; RETURN NEW; END $$;
 				CREATE TRIGGER hold BEFORE UPDATE ON relayfleet_journal FOR EACH ` + level + ` EXECUTE FUNCTION hold(); SELECT pg_advisory_lock(1)`)
-			written := make(chan error)
-			go func() { written <- b.Journal.Write(context.Background(), event.Progress{Entry: entryOf(b)}) }()
+			written := make(chan error, 1)
+			go func() { written <- b.Journal.Write(t.Context(), event.Progress{Entry: entryOf(b)}) }()
 			outboxtest.Eventually(t, "the write waits", func() bool {
 				return database.Query[int](t, q.Owner, "SELECT count(*) FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE datname = current_database() AND NOT granted") == 1
 			})
