@@ -16,8 +16,8 @@ import (
 
 func TestUpgradeFromV1beta1Version(t *testing.T) { upgradeAndGoBack(t, releases.WithV1beta1, "beta") }
 
-func TestUpgradeFromVersionWithSpares(t *testing.T) {
-	upgradeAndGoBack(t, releases.WithSpares, "spares")
+func TestUpgradeFromVersionWithTableOrder(t *testing.T) {
+	upgradeAndGoBack(t, releases.WithTableOrder, "tableorder")
 }
 
 // upgradeAndGoBack upgrades from a release that serves v1beta1, and goes back. Its fleets protect

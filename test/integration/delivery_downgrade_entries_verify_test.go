@@ -16,7 +16,7 @@ import (
 // versionsWithJournal have written entries that later relays meet in a rollout, and meet theirs in
 // a rollback.
 var versionsWithJournal = map[string]string{
-	"with journal": releases.WithJournal, "with v1beta1": releases.WithV1beta1, "with spares": releases.WithSpares,
+	"with journal": releases.WithJournal, "with v1beta1": releases.WithV1beta1, "with table order": releases.WithTableOrder,
 }
 
 func TestDowngradeFromAndUpgradeToThisVersionTakeOverOpenEntries(t *testing.T) {
@@ -70,6 +70,12 @@ func buildVersion(t *testing.T, commit string) string {
 // replaceTablesWithThoseOf leaves only what the program's schema print creates and grants.
 func (f *onceFleet) replaceTablesWithThoseOf(program string) {
 	f.t.Helper()
+	f.replaceTables(f.runProgram(program, "schema", "print", "--preset", "Queue", "--table", "public.outbox", "--role", f.Role, "--delivery", "ExactlyOnce"))
+}
+
+// replaceTables leaves only what the DDL creates and grants.
+func (f *onceFleet) replaceTables(ddl string) {
+	f.t.Helper()
 	f.exec("DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO " + f.Role)
-	f.exec(f.runProgram(program, "schema", "print", "--preset", "Queue", "--table", "public.outbox", "--role", f.Role, "--delivery", "ExactlyOnce"))
+	f.exec(ddl)
 }

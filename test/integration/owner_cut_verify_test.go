@@ -324,7 +324,7 @@ func TestOwnerCutOffWithoutASpareKeepsItsShards(t *testing.T) {
 
 func TestOwnerCutOffIsReplacedByAnEarlierVersion(t *testing.T) {
 	t.Parallel()
-	for commit, share := range map[string]int{releases.WithSpares: 0, releases.WithV1beta1: shards.Count / 2} {
+	for commit, share := range map[string]int{releases.WithTableOrder: 0, releases.WithV1beta1: shards.Count / 2} {
 		t.Run(commit, func(t *testing.T) {
 			t.Parallel()
 			previous := buildVersion(t, commit)

@@ -31,19 +31,25 @@ kafka: {bootstrapServers: [%[3]q]}
 
 func TestUpgradeFromV1beta1VersionNeedsNoDDL(t *testing.T) {
 	t.Parallel()
-	upgradeWithoutDDL(t, buildVersion(t, releases.WithV1beta1))
+	upgradeWithoutDDL(t, buildVersion(t, releases.WithV1beta1), settings.OrderKey)
 }
 
-func TestUpgradeFromVersionWithSparesNeedsNoDDL(t *testing.T) {
+func TestUpgradeFromVersionWithTableOrderNeedsNoDDL(t *testing.T) {
 	t.Parallel()
-	upgradeWithoutDDL(t, buildVersion(t, releases.WithSpares))
+	previous := buildVersion(t, releases.WithTableOrder)
+	for _, mode := range []settings.OrderingMode{settings.OrderKey, settings.OrderTable} {
+		t.Run(string(mode), func(t *testing.T) {
+			t.Parallel()
+			upgradeWithoutDDL(t, previous, mode)
+		})
+	}
 }
 
 // A relay that took the value for Key would break the order without a word.
 func TestEarlierVersionRefusesTableOrder(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
-	f.Binary, f.Settings.Ordering.Mode = buildVersion(t, releases.WithSpares), settings.OrderTable
+	f.Binary, f.Settings.Ordering.Mode = buildVersion(t, releases.WithoutTableOrder), settings.OrderTable
 	f.Settings.Fleet.UID = "" // Only a standalone relay exits. One of the operator stays idle.
 	output, err := f.publishOne()
 	require.Error(t, err)
@@ -53,15 +59,24 @@ func TestEarlierVersionRefusesTableOrder(t *testing.T) {
 
 // upgradeWithoutDDL lets this version and the previous program take turns on the tables that the
 // previous program has created.
-func upgradeWithoutDDL(t *testing.T, previous string) {
+func upgradeWithoutDDL(t *testing.T, previous string, mode settings.OrderingMode) {
 	t.Helper()
 	f := &onceFleet{fleet: newProtectedFleet(t)}
-	f.replaceTablesWithThoseOf(previous)
 	settingsFor := func(topic string) string {
-		f.write(topic+".yaml", fmt.Sprintf(settingsOfVersion2, topic, f.Dir, broker.Addresses()[0]))
+		text := fmt.Sprintf(settingsOfVersion2, topic, f.Dir, broker.Addresses()[0])
+		if mode == settings.OrderTable { // Key is left to the default.
+			text += "ordering: {mode: Table}\n"
+		}
+		f.write(topic+".yaml", text)
 		return filepath.Join(f.Dir, topic+".yaml")
 	}
 	original, copied := settingsFor(f.Name), settingsFor(f.Name+"-copy")
+	if mode == settings.OrderTable { // Only a settings file makes schema print give this mode's indexes.
+		f.replaceTables(f.runProgram(previous, "schema", "print", "--config", original, "--own-schema=false", "--role", f.Role))
+	} else {
+		f.replaceTablesWithThoseOf(previous)
+	}
+	indexes := f.outboxIndexes()
 	var published int64
 	serve := func(program string) {
 		f.Binary = program
@@ -96,7 +111,16 @@ func upgradeWithoutDDL(t *testing.T, previous string) {
 	require.NoError(t, f.Owner.QueryRow(t.Context(), trigger).Scan(&version))
 	f.runProgram(binary, "schema", "apply", "--config", original, "--uri-file", filepath.Join(f.Dir, "owner-uri"), "--role", f.Role)
 	require.True(t, f.becomesTrue("SELECT ("+trigger+") = '"+version+"'", 0), "replacing the trigger would block writers")
+	require.Equal(t, indexes, f.outboxIndexes(), "indexes were built or dropped")
 	requireCopyRefused(previous)
 	require.NotRegexp(t, "(?m)^(warning|blocking)", check(previous))
 	serve(previous)
+}
+
+// outboxIndexes returns OIDs, so that an index that was built again differs.
+func (f *fleet) outboxIndexes() (oids []uint32) {
+	f.t.Helper()
+	const query = "SELECT array_agg(indexrelid ORDER BY indexrelid) FROM pg_index WHERE indrelid = 'outbox'::regclass"
+	require.NoError(f.t, f.Owner.QueryRow(f.t.Context(), query).Scan(&oids))
+	return oids
 }

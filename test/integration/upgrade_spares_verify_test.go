@@ -60,7 +60,7 @@ func TestUpgradeFromAVersionWithoutSparesAndBackUnderLoad(t *testing.T) {
 // and a spare of either version takes over from a relay of the other.
 func TestUpgradeFromAVersionWithSparesAndBackUnderLoad(t *testing.T) {
 	t.Parallel()
-	previous := buildVersion(t, releases.WithSpares)
+	previous := buildVersion(t, releases.WithTableOrder)
 	f := newFleet(t).deliveringExactlyOnce()
 	f.useLongLease()
 	require.NoError(t, f.Tables.Watch(t.Context()))

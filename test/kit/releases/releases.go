@@ -18,7 +18,11 @@ const (
 	// WithV1beta1 has API version v1beta1, settings of version 2, the table relayfleet_destination,
 	// and the trigger that needs no function. Its relays never wait as spares.
 	WithV1beta1 = "6a60cc34"
-	// WithSpares has relays that wait as spares, and the command selftest. When it adds an ordering
-	// column, the published rows share one number.
-	WithSpares = "d7b6bc3f"
+	// WithTableOrder has ordering mode Table, relays that wait as spares, and the command selftest.
+	// When it adds an ordering column, the published rows share one number.
+	WithTableOrder = "469871bb"
 )
+
+// WithoutTableOrder is a build from shortly before ordering mode Table, and shows that such a relay
+// refuses the mode. No check upgrades from it, because WithTableOrder stores the same formats.
+const WithoutTableOrder = "d7b6bc3f"
