@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -60,6 +61,31 @@ func TestTableOrderDoesNotRepeatWhatOtherPartitionsHaveTaken(t *testing.T) {
 	q.Exec("UPDATE outbox SET next_attempt_at = now() WHERE payload = 'a1'")
 	r.Refuse["a1"] = outboxtest.Fail
 	require.Equal(t, "c1", r.DrainInOrder(), "Skip goes on")
+}
+
+func TestTableOrderDoesNotScanTheEmptyShards(t *testing.T) {
+	for name, hasOwnIndexes := range map[string]bool{"on its own indexes": true, "on the indexes of Key": false} {
+		t.Run(name, func(t *testing.T) {
+			q := newMeasuredQueue(t)
+			q.orderWholeTable(hasOwnIndexes)
+			q.StoreConfig.Order.WholeTable = true
+			r := q.idleRelay()
+			q.fill("'a'", "NULL", "NULL")
+			q.Exec("ANALYZE outbox")
+			oneScan := q.measure(func() { q.Exec("SELECT count(payload) FROM outbox") }).Buffers
+			limit := 3 * oneScan
+			if hasOwnIndexes {
+				limit = oneScan / 2
+			}
+			for range 3 { // Each claim starts with another shard.
+				var b event.Batch
+				claim := q.measure(func() { b = r.Claim() })
+				require.NotEmpty(t, b.Events)
+				assert.Less(t, claim.Buffers, limit)
+				r.Publish(b)
+			}
+		})
+	}
 }
 
 func TestTableOrderStopsBehindAPublishedRowThatStaysLocked(t *testing.T) {

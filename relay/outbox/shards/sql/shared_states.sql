@@ -31,10 +31,11 @@ FROM {{.Table}} AS o
 {{- end}}
 
 -- The queued rows of shard s.shard with numbers from s.first to s.last, except published ones that
--- could not be removed.
+-- could not be removed. With ordering mode Table, all rows are in shard 0. The others are left
+-- out, because on the indexes of mode Key each of them would cost a scan of the whole backlog.
 {{define "fromQueuedRows" -}}
 FROM {{.Table}} AS o
-        WHERE {{template "isQueued" .}}
+        WHERE {{template "isQueued" .}}{{if .WholeTable}} AND s.shard = 0{{end}}
           AND ({{.Shard}}, o.{{.Order}}) >= (s.shard, s.first)
           AND ({{.Shard}}, o.{{.Order}}) <= (s.shard, s.last)
           AND o.{{.Order}} <> ALL (@pending_removal::int8[])
