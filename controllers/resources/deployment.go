@@ -159,6 +159,7 @@ func environment(limits corev1.ResourceList, spec *v1alpha1.OutboxRelaySpec) []*
 	env := []*applycorev1.EnvVarApplyConfiguration{
 		fromPod("POD_NAME", "metadata.name"),
 		fromPod("POD_UID", "metadata.uid"),
+		fromPod(settings.NamespaceVariable, "metadata.namespace"),
 	}
 	if value := destinationVariable(spec.Destination); value != "" {
 		env = append(env, applycorev1.EnvVar().WithName(settings.DestinationVariable).WithValue(value))

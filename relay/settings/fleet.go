@@ -3,6 +3,8 @@ package settings
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
+	"os"
 	"slices"
 	"strings"
 )
@@ -21,6 +23,21 @@ type Fleet struct {
 
 // String is namespace/name, or the one of them that is set.
 func (f Fleet) String() string { return strings.Trim(f.Namespace+"/"+f.Name, "/") }
+
+// NamespaceVariable is the environment variable in which the operator passes a pod's own namespace.
+const NamespaceVariable = "RELAYFLEET_POD_NAMESPACE"
+
+// checkNamespace refuses settings that the operator has written for another namespace than the
+// pod's. A pod that is restored there still has the original fleet's UID, so the database would let
+// it publish that fleet's events with outdated settings.
+func (f Fleet) checkNamespace() error {
+	own := os.Getenv(NamespaceVariable)
+	if own == "" || f.UID == "" || own == f.Namespace {
+		return nil
+	}
+	return fmt.Errorf("this pod runs in namespace %q with a copy of the settings of fleet %q, and must not work on that fleet's table: "+
+		"restore only the OutboxRelay and its Secrets, or wait until the operator replaces the pod", own, f)
+}
 
 // Tag identifies the fleet in advisory locks. A recreated resource, or one of the same name in
 // another cluster, has a different tag.

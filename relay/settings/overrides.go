@@ -27,7 +27,7 @@ func ParseWith(data []byte, o Overrides) (Settings, error) {
 	}
 	s.hash = Hash(data)
 	s, err := s.withOperatorsDestination()
-	if err != nil {
+	if err := cmp.Or(err, s.Fleet.checkNamespace()); err != nil {
 		return Settings{}, fmt.Errorf("settings: %w", err)
 	}
 	return o.complete(s)

@@ -143,7 +143,7 @@ func ParseReplay(data []byte) (Settings, Replay, error) {
 		return Settings{}, Replay{}, errors.New("settings: replay: is required")
 	}
 	s := file.withDefaults()
-	if err := errors.Join(s.validate(), file.Replay.Validate()); err != nil {
+	if err := errors.Join(s.Fleet.checkNamespace(), s.validate(), file.Replay.Validate()); err != nil {
 		return Settings{}, Replay{}, fmt.Errorf("settings: %w", err)
 	}
 	s.hash = Hash(data)

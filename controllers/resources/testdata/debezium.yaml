@@ -117,6 +117,11 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.uid
+        - name: RELAYFLEET_POD_NAMESPACE
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: metadata.namespace
         - name: RELAYFLEET_DESTINATION
           value: '{"protect":true}'
         - name: GOMEMLIMIT

@@ -111,6 +111,11 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.uid
+        - name: RELAYFLEET_POD_NAMESPACE
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: metadata.namespace
         - name: GOMEMLIMIT
           value: "483183810"
         image: registry.example.com/relayfleet:v1

@@ -249,6 +249,11 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.uid
+        - name: RELAYFLEET_POD_NAMESPACE
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: metadata.namespace
         - name: RELAYFLEET_DESTINATION
           value: '{"protect":false,"replaces":{"clusterID":"MkU3OEVBNTcwNTJENDM2Qk","topic":"payments","topicFrom":{"column":"topic"},"table":"Payments.Events"}}'
         - name: GOMEMLIMIT
