@@ -98,7 +98,7 @@ linters:
         settings:
           list-mode: strict
           files: ["**/relay/settings/*.go", "!$test"]
-          allow: ["$gostd", "sigs.k8s.io/yaml"]
+          allow: ["$gostd", "sigs.k8s.io/yaml", "go.yaml.in/yaml/v2"]
         pipeline:
           list-mode: strict
           files: ["**/relay/pipeline/**", "!$test"]

@@ -60,7 +60,11 @@ schema apply" or "relayfleet relay --create".`,
 }
 
 func (f *provisionFlags) run(ctx context.Context, stderr io.Writer) error {
-	s, err := settings.Load(f.config)
+	data, err := readSettings(f.config)
+	if err != nil {
+		return err
+	}
+	s, err := settings.Parse(data)
 	if err != nil {
 		return err
 	}

@@ -160,7 +160,7 @@ func logStart(log *slog.Logger, s settings.Settings) pipeline.Observer {
 // serveRefusal keeps a relay with unsupported settings idle, and serves a report that names them.
 // The operator would see an exit only as a crash. A standalone relay just returns err.
 func serveRefusal(ctx context.Context, f *relayFlags, err error) error {
-	data, readErr := os.ReadFile(f.source.config)
+	data, readErr := settings.ReadFile(f.source.config, nil)
 	refused := settings.Refused(data)
 	isStandalone := refused.Fleet.UID == ""
 	hasUnsupportedKeys := len(refused.Keys) > 0

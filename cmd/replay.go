@@ -49,7 +49,11 @@ replay is done.`,
 }
 
 func runReplay(ctx context.Context, out io.Writer, f replayFlags) error {
-	s, r, err := settings.LoadReplay(f.config)
+	data, err := readSettings(f.config)
+	if err != nil {
+		return err
+	}
+	s, r, err := settings.ParseReplay(data)
 	if err != nil {
 		return err
 	}

@@ -79,11 +79,24 @@ func (f *settingsFlags) load() (settings.Settings, error) {
 	if f.config == "" {
 		return settings.WithoutFile(overrides)
 	}
-	data, err := os.ReadFile(f.config)
+	data, err := readSettings(f.config)
 	if err != nil {
-		return settings.Settings{}, fmt.Errorf("read settings: %w", err)
+		return settings.Settings{}, err
 	}
 	return settings.ParseWith(data, overrides)
+}
+
+// readSettings reads a settings file. A second document only gets a warning, so that a relay with
+// such a file still starts.
+func readSettings(path string) ([]byte, error) {
+	data, err := settings.ReadFile(path, nil)
+	if err != nil {
+		return nil, fmt.Errorf("read settings: %w", err)
+	}
+	if err := settings.CheckOneDocument(data); err != nil {
+		newLog(false).Warn("ignoring part of the settings", "error", err)
+	}
+	return data, nil
 }
 
 func (f *settingsFlags) readVariables() error {
@@ -112,7 +125,7 @@ func (f *settingsFlags) readVariables() error {
 // isWrittenByOperator reports whether the operator has written the settings file. Environment
 // variables are then ignored, so that the OutboxRelay alone decides.
 func (f *settingsFlags) isWrittenByOperator() bool {
-	data, err := os.ReadFile(f.config)
+	data, err := settings.ReadFile(f.config, nil)
 	return err == nil && settings.Sets(data, "fleet.uid")
 }
 

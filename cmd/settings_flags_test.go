@@ -100,7 +100,9 @@ func TestOperatorsPodsIgnoreVariables(t *testing.T) {
 	path := settingsFile(t, completeFile+"fleet: {namespace: shop, name: orders, uid: u-1}\n")
 	s, err := loadFlags(t, settingsFlags{publishes: true}, "--config", path)
 	require.NoError(t, err)
-	want, err := settings.Load(path)
+	data, err := os.ReadFile(path)
+	require.NoError(t, err)
+	want, err := settings.Parse(data)
 	require.NoError(t, err)
 	require.Equal(t, want, s)
 }

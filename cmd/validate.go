@@ -1,10 +1,10 @@
 package cmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"regexp"
 
 	"github.com/spf13/cobra"
@@ -55,7 +55,7 @@ var manifestKey = regexp.MustCompile(`(?m)^[^#\n]*\b(apiVersion["' ]*:|kind\W+Ou
 // validateSettings validates a settings file together with the flags. Unlike settingsFlags.load, it
 // takes the content, because the file may be a pipe that can be read only once.
 func validateSettings(f *settingsFlags, name string, file []byte) error {
-	if err := settings.CheckSpaces(file); err != nil {
+	if err := cmp.Or(settings.CheckSpaces(file), settings.CheckOneDocument(file)); err != nil {
 		return err
 	}
 	if !settings.Sets(file, "fleet.uid") {
@@ -75,12 +75,8 @@ var lineEnd = regexp.MustCompile(`\r\n?`)
 
 // readText reads a file, or stdin for "-", and converts it to UTF-8 with \n line endings. Windows
 // PowerShell redirects output as UTF-16.
-func readText(name string, stdin io.Reader) (text []byte, err error) {
-	if name == "-" {
-		text, err = io.ReadAll(stdin)
-	} else {
-		text, err = os.ReadFile(name) //nolint:gosec // The path is the user's own choice.
-	}
+func readText(name string, stdin io.Reader) ([]byte, error) {
+	text, err := settings.ReadFile(name, stdin)
 	if err != nil && settings.LooksLikeURI(name) {
 		return nil, misplacedURI("FILE")
 	} else if err != nil {

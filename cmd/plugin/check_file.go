@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"golang.org/x/text/encoding/unicode"
@@ -14,6 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // manifestFile has the OutboxRelays of a file, and the errors of the documents that cannot be read.
@@ -29,12 +30,7 @@ var errYAMLValue = errors.New("the text is not valid YAML: put values that begin
 // readManifests reads the OutboxRelays of a file, or of stdin if path is "-". It uses kubectl's
 // decoder, so that both read a file in the same way.
 func readManifests(path string, stdin io.Reader) (file manifestFile, err error) {
-	var data []byte
-	if path == "-" {
-		data, err = io.ReadAll(stdin)
-	} else {
-		data, err = os.ReadFile(path) //nolint:gosec // The user names the file.
-	}
+	data, err := settings.ReadFile(path, stdin)
 	if err != nil {
 		return file, err
 	}

@@ -26,7 +26,7 @@ func Check(ctx context.Context, file []byte) (valid []string, err error) {
 	}
 	var problems []error
 	for _, d := range settings.SplitDocuments(file) {
-		names, err := document(d).check(ctx, kinds)
+		names, err := document{d}.check(ctx, kinds)
 		valid, problems = append(valid, names...), append(problems, err)
 	}
 	err = errors.Join(problems...)
@@ -39,14 +39,14 @@ func Check(ctx context.Context, file []byte) (valid []string, err error) {
 func (d document) check(ctx context.Context, kinds []kind) (valid []string, err error) {
 	objects, err := d.objects()
 	if err != nil {
-		return nil, cmp.Or(settings.CheckSpaces(d.Text), fmt.Errorf("the document at line %d: %w", d.Line, err))
+		return nil, cmp.Or(d.WithFileLines(settings.CheckSpaces(d.Text)), fmt.Errorf("the document at line %d: %w", d.Line, err))
 	}
 	objects = slices.DeleteFunc(objects, isOfAnotherKind)
 	if len(objects) == 0 {
 		return nil, nil
 	}
 	if err := settings.CheckSpaces(d.Text); err != nil {
-		return nil, err // Bad white space would cause misleading follow-up errors.
+		return nil, d.WithFileLines(err) // Bad white space would cause misleading follow-up errors.
 	}
 	duplicates := d.duplicateKeys()
 	problems := []error{duplicates}

@@ -10,13 +10,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-type document settings.Document
+type document struct{ settings.Document }
 
 // objects reads the document as kubectl does, and unpacks a List.
 func (d document) objects() (objects []map[string]any, err error) {
 	data, err := yaml.YAMLToJSON(d.Text)
 	if err != nil {
-		return nil, settings.SyntaxError(err)
+		return nil, d.WithFileLines(settings.SyntaxError(err))
 	}
 	var value any
 	if err := utiljson.Unmarshal(data, &value); err != nil {
@@ -41,7 +41,7 @@ func (d document) objects() (objects []map[string]any, err error) {
 // parser, which unlike version 2 lets a key override one from a merge (<<).
 func (d document) duplicateKeys() error {
 	if err, found := errors.AsType[*yamlv3.TypeError](yamlv3.Unmarshal(d.Text, new(any))); found {
-		return settings.SyntaxError(err)
+		return d.WithFileLines(settings.SyntaxError(err))
 	}
 	return nil
 }

@@ -4,17 +4,73 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
+	"os"
 	"regexp"
-	"slices"
+	"strconv"
+
+	yamlv2 "go.yaml.in/yaml/v2"
 )
+
+// maxFileBytes limits a file of settings or manifests. The output of the largest Helm charts has a
+// few megabytes, most of them in CRDs.
+const maxFileBytes = 16 << 20
+
+// ReadFile reads a file of settings or manifests, and stops at the size limit. If stdin is not nil,
+// the path "-" stands for it.
+func ReadFile(path string, stdin io.Reader) ([]byte, error) {
+	input := stdin
+	if path != "-" || stdin == nil {
+		file, err := os.Open(path) //nolint:gosec // The path is the operator's or the user's own choice.
+		if err != nil {
+			return nil, err
+		}
+		defer file.Close()
+		input = file
+	}
+	data, err := io.ReadAll(io.LimitReader(input, maxFileBytes+1))
+	if len(data) > maxFileBytes {
+		return nil, fmt.Errorf("the file is larger than the limit of %d MiB", maxFileBytes>>20)
+	}
+	return data, err
+}
+
+// CheckOneDocument returns an error if a settings file has content after its first YAML document,
+// which Parse ignores. It leaves errors in the first document to Parse.
+func CheckOneDocument(file []byte) error {
+	decoder := yamlv2.NewDecoder(bytes.NewReader(file))
+	if decoder.Decode(new(any)) != nil {
+		return nil //nolint:nilerr // Parse words that error.
+	}
+	for {
+		var value any
+		if err := decoder.Decode(&value); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil || value != nil {
+			return errors.New("the settings file has a second YAML document, which has no effect: merge it into the first, or remove it")
+		}
+	}
+}
 
 // Document is one YAML or JSON value of a file.
 type Document struct {
+	// Line is the line of the file at which Text begins.
 	Line int
-	// Text is the document's content. It begins with an empty line for each earlier line of the file,
-	// so that errors have the file's line numbers.
 	Text []byte
+}
+
+var lineNumber = regexp.MustCompile(`\bline \d+`)
+
+// WithFileLines turns the line numbers in an error about Text into those of the file.
+func (d Document) WithFileLines(err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(lineNumber.ReplaceAllStringFunc(err.Error(), func(match string) string {
+		line, _ := strconv.Atoi(match[len("line "):])
+		return fmt.Sprint("line ", d.Line-1+line)
+	}))
 }
 
 // SplitDocuments returns the documents of a file of manifests.
@@ -27,7 +83,7 @@ func SplitDocuments(file []byte) []Document {
 	line := 1
 	for i, end := range append(starts[1:], len(file)) {
 		text := file[starts[i]:end]
-		documents = append(documents, Document{line, slices.Concat(bytes.Repeat([]byte("\n"), line-1), text)})
+		documents = append(documents, Document{line, text})
 		line += bytes.Count(text, []byte("\n"))
 	}
 	return documents

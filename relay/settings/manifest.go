@@ -56,21 +56,28 @@ func (s Settings) withManifest(file []byte) (Settings, error) {
 	return edited, nil
 }
 
-// findManifest returns the file's only OutboxRelay, or else that of the fleet.
+// findManifest returns the file's only OutboxRelay, or else that of the fleet. It ignores mistakes
+// in other documents, because charts often repeat a label.
 func findManifest(file []byte, fleet Fleet) (manifest, error) {
 	var found []manifest
 	for _, d := range SplitDocuments(file) {
+		if !bytes.Contains(d.Text, []byte("OutboxRelay")) {
+			continue
+		}
 		var m manifest
 		err := yaml.Unmarshal(d.Text, &m)
+		relays := slices.DeleteFunc(append(m.Items, m), func(m manifest) bool { return m.Kind != "OutboxRelay" })
+		if m.Kind != "" && len(relays) == 0 {
+			continue // It only refers to an OutboxRelay, as an autoscaler does.
+		}
 		if err == nil && !bytes.Contains(d.Text, []byte("<<:")) { // An overridden key of a merge is no duplicate.
 			_, err = yaml.YAMLToJSONStrict(d.Text)
 		}
 		if err != nil {
-			return m, cmp.Or(CheckSpaces(d.Text), SyntaxError(err))
+			return m, d.WithFileLines(cmp.Or(CheckSpaces(d.Text), SyntaxError(err)))
 		}
-		found = append(append(found, m), m.Items...)
+		found = append(found, relays...)
 	}
-	found = slices.DeleteFunc(found, func(m manifest) bool { return m.Kind != "OutboxRelay" })
 	if len(found) == 0 {
 		return manifest{}, errors.New("no document has kind: OutboxRelay; pass the whole resource")
 	}

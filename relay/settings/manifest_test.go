@@ -19,6 +19,8 @@ func TestManifestsAsUsersHaveThem(t *testing.T) {
 	for _, file := range []string{
 		"# ours\n---\nkind: Secret\n--- # next\n" + other + "\n---\n" + orders + "\n---\n",
 		"kind: List\nitems:\n- " + orders + "\n- " + other,
+		"kind: Service\nmetadata: {labels: {app: a, app: a}}\n---\nkind: Odd\nspec: [1]\n---\n" + orders,
+		"kind: ScaledObject\nmetadata: {labels: {app: a, app: a}}\nspec: {scaleTargetRef: {kind: OutboxRelay}}\n---\n" + orders,
 		with("orders", "renamed-by-kustomize"),
 		with("table: app.events", "tableRef: {schema: app, name: events}"),
 		with("key: sku", "<<: {key: id}, key: sku"),
@@ -34,6 +36,9 @@ func TestManifestsAsUsersHaveThem(t *testing.T) {
 		{with("CRC32", "crc"), "kafka.partitioner"},
 		{with("v1beta1", "v1"), "apiVersion"},
 		{with("topic:", "mapping: {}, topic:"), `line 2: key "mapping" already set`},
+		{"kind: Secret\n\n---\n" + with("topic:", "mapping: {}, topic:"), `line 5: key "mapping" already set`},
+		{"kind: Secret\n---\nkind: OutboxRelay\nspec:\n\ttopic: t", "line 5: has a tab"},
+		{"kind: List\nitems:\n- " + with("topic:", "mapping: {}, topic:"), `key "mapping" already set`},
 		{with("topic:", "schemaRegistry: {url: 'https://localhost'}, topic:"), "must be in the settings too"},
 		{"spec: {}", "pass the whole resource"},
 		{other + "\n---\n" + other, `0 of them are the fleet "shop/orders"`},

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -124,16 +123,7 @@ type withReplay struct {
 	Replay   *Replay `json:"replay"`
 }
 
-// LoadReplay reads and validates a settings file with the key replay.
-func LoadReplay(path string) (Settings, Replay, error) {
-	data, err := os.ReadFile(path) //nolint:gosec // The path is the operator's or the user's own choice.
-	if err != nil {
-		return Settings{}, Replay{}, fmt.Errorf("read settings: %w", err)
-	}
-	return ParseReplay(data)
-}
-
-// ParseReplay is LoadReplay for a file's content.
+// ParseReplay decodes and validates the content of a settings file with the key replay.
 func ParseReplay(data []byte) (Settings, Replay, error) {
 	var file withReplay
 	if err := decode(data, &file); err != nil {

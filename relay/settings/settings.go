@@ -8,7 +8,6 @@ package settings
 import (
 	"crypto/sha256"
 	"fmt"
-	"os"
 	"time"
 
 	"sigs.k8s.io/yaml"
@@ -143,17 +142,8 @@ func (r Retry) MaxAge() time.Duration {
 
 func seconds(n int) time.Duration { return time.Duration(n) * time.Second }
 
-// Load reads, defaults and validates the file at path. The error names every
+// Parse decodes, defaults and validates the content of a settings file. The error names every
 // problem at once, each with the path of its key.
-func Load(path string) (Settings, error) {
-	data, err := os.ReadFile(path) //nolint:gosec // The path is the operator's or the user's own choice.
-	if err != nil {
-		return Settings{}, fmt.Errorf("read settings: %w", err)
-	}
-	return Parse(data)
-}
-
-// Parse decodes, defaults and validates the content of a settings file.
 func Parse(data []byte) (Settings, error) { return ParseWith(data, Overrides{}) }
 
 // Render writes s as a file that Parse reads, with only the keys that are set.

@@ -44,7 +44,8 @@ func CheckSpaces(data []byte) error {
 			continue
 		}
 		tried++
-		if tried > maxLinesTried || len(found) == maxLinesNamed {
+		hasParsedEnough := tried > maxLinesTried || tried*len(data) > maxFileBytes
+		if hasParsedEnough || len(found) == maxLinesNamed {
 			return errors.Join(append(found, fmt.Errorf("line %d and later lines have more tabs or special spaces", i+1))...)
 		}
 		lines := slices.Clone(plainLines)
