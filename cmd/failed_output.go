@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 	"unicode"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -43,10 +44,7 @@ func writeJSON(w io.Writer, found []sqlstore.FailedRow) error {
 			Blocked:  row.Blocked,
 		})
 	}
-	encoder := json.NewEncoder(w)
-	encoder.SetIndent("", "  ")
-	encoder.SetEscapeHTML(false)
-	return encoder.Encode(all)
+	return writeEscapedJSON(w, all)
 }
 
 func writeList(w io.Writer, found []sqlstore.FailedRow) error {
@@ -139,6 +137,29 @@ func printable(s string) string {
 		}
 		return r
 	}, s)
+}
+
+// writeEscapedJSON writes indented JSON, and escapes the characters that printable replaces. The
+// encoder would leave some of them as they are, such as U+009B and a right-to-left override.
+func writeEscapedJSON(w io.Writer, value any) error {
+	var encoded, escaped strings.Builder
+	encoder := json.NewEncoder(&encoded)
+	encoder.SetIndent("", "  ")
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(value); err != nil {
+		return err
+	}
+	for _, r := range encoded.String() {
+		if r == '\n' || unicode.IsPrint(r) {
+			escaped.WriteRune(r)
+			continue
+		}
+		for _, unit := range utf16.AppendRune(nil, r) {
+			fmt.Fprintf(&escaped, `\u%04x`, unit)
+		}
+	}
+	_, err := io.WriteString(w, escaped.String())
+	return err
 }
 
 // counted returns a number with the words that agree with it, such as "1 event is" or "2 events

@@ -2,7 +2,6 @@ package cmd
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -160,10 +159,7 @@ func writeReport(w io.Writer, format string, r schema.Report) error {
 		if r.Findings == nil {
 			r.Findings = []schema.Finding{} // An empty list, not null.
 		}
-		encoder := json.NewEncoder(w)
-		encoder.SetIndent("", "  ")
-		encoder.SetEscapeHTML(false)
-		return encoder.Encode(r)
+		return writeEscapedJSON(w, r)
 	}
 	var text strings.Builder
 	fmt.Fprintf(&text, "PostgreSQL %s, role %s, synchronous_commit %s, isolation %s\n",

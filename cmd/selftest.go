@@ -1,7 +1,6 @@
 package cmd
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -116,9 +115,7 @@ func selftestSignals() []os.Signal {
 
 func writeSelftest(w io.Writer, format string, r *selftest.Result) error {
 	if format == "json" {
-		encoder := json.NewEncoder(w)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(r)
+		return writeEscapedJSON(w, r)
 	}
 	var text strings.Builder
 	line := func(name, format string, args ...any) {
