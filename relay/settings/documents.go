@@ -26,7 +26,7 @@ func ReadFile(path string, stdin io.Reader) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer file.Close()
+		defer func() { _ = file.Close() }() // It was only read.
 		input = file
 	}
 	data, err := io.ReadAll(io.LimitReader(input, maxFileBytes+1))
