@@ -5,6 +5,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +24,14 @@ const (
 	LockTimeout = 3 * time.Second
 	// lockInterval is how often Lock asks whether another run has ended.
 	lockInterval = 100 * time.Millisecond
+	// Each try of executeWithShortLocks takes 0.3 s. An index gets half a minute, because relays need
+	// it, whereas they can do without the trigger.
+	triggerTries, indexTries = 8, 100
 )
+
+// blockingIndexStatement matches the statements on the indexes of a partitioned table. They take
+// only a moment once they have their lock.
+var blockingIndexStatement = regexp.MustCompile(`^(CREATE|ALTER|DROP) INDEX "`)
 
 // Lock waits until no other schema apply changes the database. The lock ends with the session.
 func Lock(ctx context.Context, conn *pgx.Conn) error {
@@ -72,6 +80,8 @@ func (p Plan) Apply(ctx context.Context, db *postgres.DB, conn *pgx.Conn, change
 			err = addWakeTrigger(ctx, conn, statement, changes)
 		case strings.HasSuffix(statement, withoutTruncation):
 			err = disableTruncation(ctx, conn, statement, changes)
+		case blockingIndexStatement.MatchString(firstLine(statement)):
+			err = executeWithShortLocks(ctx, conn, statement, indexTries)
 		default:
 			err = execute(ctx, conn, statement, lockTimeoutOf(statement))
 		}
@@ -107,24 +117,29 @@ func execute(ctx context.Context, conn *pgx.Conn, statement string, lockTimeout 
 	return err
 }
 
-// addWakeTrigger creates the wake-up trigger. It tries several times with a short lock timeout,
-// because writers queue behind the waiting DDL. If the server refuses, the user only gets a note,
-// so that a long transaction does not fail a deployment.
-func addWakeTrigger(ctx context.Context, conn *pgx.Conn, statement string, changes Changes) error {
-	const tries, lockTimeout, pause = 8, 100 * time.Millisecond, 200 * time.Millisecond
+// executeWithShortLocks tries a statement several times with a short lock timeout, because writers
+// queue behind waiting DDL.
+func executeWithShortLocks(ctx context.Context, conn *pgx.Conn, statement string, tries int) error {
+	const lockTimeout, pause = 100 * time.Millisecond, 200 * time.Millisecond
 	for try := 1; ; try++ {
-		err := execute(ctx, conn, statement, lockTimeout)
-		refused, ok := errors.AsType[*pgconn.PgError](err)
-		if !ok {
+		if err := execute(ctx, conn, statement, lockTimeout); !postgres.IsLockTimeout(err) || try == tries {
 			return err
-		}
-		if !postgres.IsLockTimeout(err) || try == tries {
-			changes.note("the trigger relayfleet_wake is not added or updated, and without one relays poll: " +
-				refused.Message + "; run schema apply again")
-			return nil
 		}
 		time.Sleep(pause)
 	}
+}
+
+// addWakeTrigger creates the wake-up trigger. If the server refuses, the user only gets a note, so
+// that a long transaction does not fail a deployment.
+func addWakeTrigger(ctx context.Context, conn *pgx.Conn, statement string, changes Changes) error {
+	err := executeWithShortLocks(ctx, conn, statement, triggerTries)
+	refused, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok {
+		return err
+	}
+	changes.note("the trigger relayfleet_wake is not added or updated, and without one relays poll: " +
+		refused.Message + "; run schema apply again")
+	return nil
 }
 
 // disableTruncation runs the statement that turns vacuum_truncate off. It takes the same lock as

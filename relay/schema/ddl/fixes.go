@@ -18,14 +18,14 @@ import (
 // CreatePreset returns the statements that create the configured preset's table, its indexes and
 // the relayfleet_* tables. It also returns the name of the new sequence if relays will read it.
 func CreatePreset(ctx context.Context, db *facts.Session, f facts.Facts, payload string) (statements []string, sequence string, _ error) {
-	names := namer{db: db, f: f}
-	identity, err := names.free(ctx, f.Table.Schema, identitySequence(f.Outbox).Name) // A renamed table keeps the name of its sequence.
+	names := namer{db: db}
+	identity, err := names.free(ctx, f, identitySequence(f.Outbox).Name) // A renamed table keeps the name of its sequence.
 	if err != nil {
 		return nil, "", err
 	}
 	var base, further, own []string
 	for i, w := range f.StoreSQL().Indexes(sqlstore.Layout{}) {
-		name, err := names.free(ctx, f.Table.Schema, w.Name)
+		name, err := names.free(ctx, f, w.Name)
 		if err != nil {
 			return nil, "", err
 		}
@@ -73,8 +73,8 @@ func AddColumns(f facts.Facts, names ...string) (statements []string) {
 // its new sequence. It uses a plain sequence, because adding an identity column would rewrite the
 // table.
 func AddNumber(ctx context.Context, db *facts.Session, f facts.Facts) (statements []string, sequence string, _ error) {
-	names := namer{db: db, f: f}
-	name, err := names.free(ctx, f.Table.Schema, sqlstore.ObjectName(f.Table.Name+"_"+f.Mapping.Sequence, "_seq"))
+	names := namer{db: db}
+	name, err := names.free(ctx, f, sqlstore.ObjectName(f.Table.Name+"_"+f.Mapping.Sequence, "_seq"))
 	if err != nil {
 		return nil, "", err
 	}
@@ -168,13 +168,13 @@ func SkipExistingRows(f facts.Facts) []string {
 	return []string{fmt.Sprintf(add, f.Table.SQL(), quoted(m.SentAt)) + record}
 }
 
-// CreateIndexes returns the statements for each wanted index. They replace an invalid index of the
-// same name.
+// CreateIndexes returns the statements for each wanted index. They replace what an interrupted run
+// has left of it.
 func CreateIndexes(ctx context.Context, db *facts.Session, f facts.Facts, wanted []sqlstore.Index) ([][]string, error) {
-	names, all := &namer{db: db, f: f}, make([][]string, len(wanted))
+	names, all := &namer{db: db}, make([][]string, len(wanted))
 	for i, w := range wanted {
 		var err error
-		all[i], err = createIndex(ctx, names, f, w)
+		all[i], _, err = createIndex(ctx, names, f, w)
 		if err != nil {
 			return nil, err
 		}
@@ -182,36 +182,45 @@ func CreateIndexes(ctx context.Context, db *facts.Session, f facts.Facts, wanted
 	return all, nil
 }
 
-func createIndex(ctx context.Context, names *namer, f facts.Facts, w sqlstore.Index) (statements []string, _ error) {
-	name, err := names.free(ctx, f.Table.Schema, w.Name)
+// createIndex returns the statements that build an index, and its name. CONCURRENTLY works only on
+// a table without partitions, so each of those gets its own index, which is then attached.
+func createIndex(ctx context.Context, names *namer, f facts.Facts, w sqlstore.Index) (statements []string, _ string, _ error) {
+	name, err := names.free(ctx, f, w.Name)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	for _, held := range Distinct([]string{name.Name, f.IndexByDefaultName(w.Name).Name}) {
-		if isInvalidIndex(f, outbox.Table{Schema: name.Schema, Name: held}) {
-			statements = append(statements, DropIndex(f, held))
+	for _, i := range f.Indexes {
+		if !i.Valid && f.IsNamedAfter(i, w.Name) {
+			statements = append(statements, DropIndex(f, i.Name))
 		}
 	}
-	switch {
-	case !f.Relation.Partitioned:
-		return append(statements, createAs(f, w, "CONCURRENTLY "+quoted(name.Name), f.Table.SQL())), nil
-	case slices.ContainsFunc(f.Leaves, func(l facts.Leaf) bool { return l.Level != 1 }):
-		// Partitions of partitions get the index all at once, and writers wait.
-		return append(statements, createAs(f, w, quoted(name.Name), f.Table.SQL())), nil
+	if !f.Relation.Partitioned {
+		return append(statements, createAs(f, w, "CONCURRENTLY "+quoted(name.Name), f.Table.SQL())), name.Name, nil
 	}
-	// CONCURRENTLY works only partition by partition.
 	statements = append(statements, createAs(f, w, quoted(name.Name), "ONLY "+f.Table.SQL()))
-	suffix := w.Name[strings.LastIndex(w.Name, "_"):]
-	for _, l := range f.Leaves {
-		part, err := names.free(ctx, l.Schema, sqlstore.ObjectName(l.Name, suffix))
-		if err != nil {
-			return nil, err
-		}
-		statements = append(statements,
-			createAs(f, w, "CONCURRENTLY "+quoted(part.Name), l.Table().SQL()),
-			fmt.Sprintf("ALTER INDEX %s ATTACH PARTITION %s;", name.SQL(), part.SQL()))
+	partitions, err := facts.ReadPartitions(ctx, names.db, f)
+	if err != nil {
+		return nil, "", err
 	}
-	return statements, nil
+	for _, p := range partitions {
+		partName := sqlstore.ObjectName(p.Table.Name, w.Name[strings.LastIndex(w.Name, "_"):])
+		build, part, err := reuseOrCreateIndex(ctx, names, p, sqlstore.Index{Name: partName, Create: createAs(f, w, quoted(partName), p.Table.SQL())})
+		if err != nil {
+			return nil, "", err
+		}
+		attach := fmt.Sprintf("ALTER INDEX %s ATTACH PARTITION %s;", name.SQL(), outbox.Table{Schema: p.Table.Schema, Name: part}.SQL())
+		statements = append(append(statements, build...), attach)
+	}
+	return statements, name.Name, nil
+}
+
+// reuseOrCreateIndex is createIndex, unless an interrupted run has built the partition's index.
+func reuseOrCreateIndex(ctx context.Context, names *namer, partition facts.Facts, w sqlstore.Index) ([]string, string, error) {
+	partition.Indexes = slices.DeleteFunc(partition.Indexes, func(i facts.Index) bool { return !partition.IsNamedAfter(i, w.Name) })
+	if name, err := facts.FindEquivalentIndex(ctx, names.db, partition, w); name != "" || err != nil {
+		return nil, name, err
+	}
+	return createIndex(ctx, names, partition, w)
 }
 
 func createAs(f facts.Facts, w sqlstore.Index, name, table string) string {
@@ -232,17 +241,17 @@ func DropIndex(f facts.Facts, index string) string {
 // object, whose suffixes differ even in a shortened name.
 type namer struct {
 	db     *facts.Session
-	f      facts.Facts
 	chosen []outbox.Table
 }
 
-// free returns the wanted name, with a number appended if the name is taken, for example by an
-// index of a renamed table. The name of an invalid index counts as free.
-func (n *namer) free(ctx context.Context, schema, wanted string) (outbox.Table, error) {
-	name := outbox.Table{Schema: schema, Name: wanted}
+// free returns the wanted name in the table's schema, with a number appended if it is taken, for
+// example by an index of a renamed table. The name of an invalid index counts as free.
+func (n *namer) free(ctx context.Context, f facts.Facts, wanted string) (outbox.Table, error) {
+	name := outbox.Table{Schema: f.Table.Schema, Name: wanted}
 	for number := 1; ; number++ {
 		holder, err := facts.LookUpName(ctx, n.db, name)
-		isFreeInCatalog := holder.Kind == "" || isInvalidIndex(n.f, name)
+		index := f.Index(name.Name)
+		isFreeInCatalog := holder.Kind == "" || (index.Name != "" && !index.Valid)
 		isFree := isFreeInCatalog && !slices.Contains(n.chosen, name)
 		if err != nil || isFree {
 			n.chosen = append(n.chosen, name)
@@ -250,9 +259,4 @@ func (n *namer) free(ctx context.Context, schema, wanted string) (outbox.Table, 
 		}
 		name.Name = sqlstore.TruncateName(wanted, strconv.Itoa(number))
 	}
-}
-
-func isInvalidIndex(f facts.Facts, name outbox.Table) bool {
-	return name.Schema == f.Table.Schema &&
-		slices.ContainsFunc(f.Indexes, func(i facts.Index) bool { return i.Name == name.Name && !i.Valid })
 }

@@ -19,6 +19,8 @@ type Index struct {
 	Options   []int32
 	Predicate string
 	Columns   []string
+	// IsAttached says that the index is a part of its parent table's index.
+	IsAttached bool
 	// Scans and Fetched are the statistics of the index and its partitions. Fetched counts only live
 	// rows.
 	Scans, Fetched int64

@@ -15,7 +15,7 @@ import (
 // changed that one on purpose.
 func FindOutdatedIndexes(ctx context.Context, db *Session, f Facts, wanted sqlstore.Index) (names []string, _ error) {
 	for _, i := range f.Indexes {
-		if !f.isNamedAfter(i, wanted.Name) {
+		if !f.IsNamedAfter(i, wanted.Name) {
 			continue
 		}
 		isOutdated, err := isForOtherKey(ctx, db, f, i, wanted)
@@ -29,9 +29,9 @@ func FindOutdatedIndexes(ctx context.Context, db *Session, f Facts, wanted sqlst
 	return names, nil
 }
 
-// isNamedAfter says whether i has a default name, or that name with a number, as Apply chooses it
+// IsNamedAfter says whether i has a default name, or that name with a number, as Apply chooses it
 // if the default is taken.
-func (f Facts) isNamedAfter(i Index, name string) bool {
+func (f Facts) IsNamedAfter(i Index, name string) bool {
 	number := i.Name[len(strings.TrimRight(i.Name, "0123456789")):]
 	return i.Name == sqlstore.TruncateName(name, number) || i.Name == f.IndexByDefaultName(name).Name
 }

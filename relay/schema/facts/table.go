@@ -59,7 +59,6 @@ type Relation struct {
 // Leaf is a row of check_storage.sql: the table, or a partition that holds rows.
 type Leaf struct {
 	Schema, Name                 string
-	Level                        int32
 	Vacuumed, TruncatesByDefault bool
 	Scale, Threshold             float64
 	Pages                        int64
@@ -91,6 +90,30 @@ func ReadTable(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	}
 	f.Restrictions, err = readRestrictions(ctx, db, f.Relation.OID)
 	return f, err
+}
+
+// ReadPartitions returns a copy of f for each direct partition of the table. Its Indexes are those
+// that are not attached to an index of the table.
+func ReadPartitions(ctx context.Context, db *Session, f Facts) (partitions []Facts, _ error) {
+	found, err := QueryRows[struct {
+		outbox.Table
+		OID         uint32
+		Partitioned bool
+	}](ctx, db, f.Render("check_partitions", nil), f.TableOID())
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range found {
+		p := f
+		p.Table, p.Relation = row.Table, Relation{OID: row.OID, Partitioned: row.Partitioned}
+		indexes, err := QueryRows[Index](ctx, db, p.Render("check_indexes", nil), p.TableOID())
+		if err != nil {
+			return nil, err
+		}
+		p.Indexes = slices.DeleteFunc(indexes, func(i Index) bool { return i.IsAttached })
+		partitions = append(partitions, p)
+	}
+	return partitions, nil
 }
 
 func relationRead(f Facts) postgres.Read {

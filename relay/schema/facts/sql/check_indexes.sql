@@ -4,6 +4,7 @@
 SELECT i.relname::text AS name,
        x.indisvalid AND x.indisready AND x.indislive AS valid,
        x.indisunique AS is_unique,
+       i.relispartition AS is_attached,
        m.amname::text AS method,
        ARRAY(SELECT pg_get_indexdef(x.indexrelid, k, true) FROM generate_series(1, x.indnkeyatts) AS k ORDER BY k) AS keys,
        ARRAY(SELECT x.indoption[k - 1]::int4 FROM generate_series(1, x.indnkeyatts) AS k ORDER BY k) AS options,

@@ -2,13 +2,12 @@
 -- persistence.
 /* relayfleet:check_storage */
 WITH leaf AS (
-    SELECT t.relid::oid, t.level FROM pg_partition_tree(@table_oid::oid::regclass) AS t WHERE t.isleaf
+    SELECT t.relid::oid FROM pg_partition_tree(@table_oid::oid::regclass) AS t WHERE t.isleaf
     UNION
-    SELECT @table_oid::oid, 0 WHERE NOT EXISTS (SELECT FROM pg_partition_tree(@table_oid::oid::regclass))
+    SELECT @table_oid::oid WHERE NOT EXISTS (SELECT FROM pg_partition_tree(@table_oid::oid::regclass))
 )
 SELECT n.nspname::text AS schema,
        c.relname::text AS name,
-       l.level,
        COALESCE(pg_relation_size(c.oid), 0) / current_setting('block_size')::int8 AS pages,
        COALESCE(o.enabled::boolean, true) AND current_setting('autovacuum')::boolean AS vacuumed,
        COALESCE(o.scale, current_setting('autovacuum_vacuum_scale_factor'))::float8 AS scale,
