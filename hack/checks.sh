@@ -4,7 +4,7 @@
 # A check runs the tests of the files with the line `//verify:check AREA/CHECK`. One that needs more has a function below.
 # An area must fit into two hours on two cores, or be split into numbered parts.
 CHECKS=(
-	publishing/{packages,relays,full_size}
+	publishing/{packages,relays,full_size,edits}
 	exactly_once/{journal,selftest}
 	order/{by_key,histories}
 	faults/{under_load,servers,owner_cut_off,lost_commits,relay_clock}

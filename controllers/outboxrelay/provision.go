@@ -222,11 +222,15 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	failure.Refusal = backlog.ClampRefusal(failure.Refusal)
 	remedy := remedies.Provision(&s.relay.Spec, failure)
 	message := fmt.Sprintf("Job %q has failed and will be retried: %s", job.Name, remedy.Message)
-	shortestDelay := shortestProvisionDelay
-	if failure.Code.IsMappingMismatch(failure.Details) {
-		message += remedies.SuggestionNote(resources.ProvisionLogCommand(job.Namespace, job.Name))
-		// A retry deletes the log that the user needs. A corrected spec still replaces the Job at once.
-		shortestDelay = longestProvisionDelay
+	// A retry deletes the log, which the user may need. A corrected spec still replaces the Job at once.
+	shortestDelay := longestProvisionDelay
+	switch showLog := resources.ProvisionLogCommand(job.Namespace, job.Name); {
+	case failure.Code.IsMappingMismatch(failure.Details):
+		message += remedies.SuggestionNote(showLog)
+	case failure.Code == problem.MarkChanged:
+		message += "; suspending deletes the Job, so first copy that SQL from " + showLog
+	default:
+		shortestDelay = shortestProvisionDelay
 	}
 	s.recordProvisionFailure(remedy.Reason, message, remedy.Recovery)
 	s.provisioning = s.unfinishedProvisioning()

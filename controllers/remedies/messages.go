@@ -48,6 +48,8 @@ func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) stri
 			return columnList(columnNames(spec, details))
 		case "{markers}":
 			return markerNames(details)
+		case "{markChange}":
+			return problem.MarkChange(details)
 		case "{afterPublishing}":
 			return afterPublishing(spec)
 		case "{preset}":

@@ -15,7 +15,7 @@ import (
 func TestEveryInvariantIsShownOnRealServers(t *testing.T) {
 	tests, err := plan("../..")
 	require.NoError(t, err)
-	for i := range 15 {
+	for i := range 16 {
 		invariant := fmt.Sprint("I", i+1)
 		shows := func(t test) bool { return t.isCore && t.needsServer && slices.Contains(t.shows, invariant) }
 		assert.True(t, slices.ContainsFunc(tests, shows), "`make test` shows %s on no server", invariant)

@@ -1,8 +1,12 @@
 package problem
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
+	"strconv"
+	"strings"
 )
 
 // The values of Problem.Details that name a credential.
@@ -34,6 +38,9 @@ const (
 	DetailJournal = "journal"
 	// DetailMarkLost marks a ColumnsMissing of a served table that has lost its column sentAt.
 	DetailMarkLost = "markLost"
+	// These prefixes begin the details of MarkChanged. A setting and its value follow them, as in
+	// "old_sentAt_processed_at".
+	DetailOldMarkPrefix, DetailNewMarkPrefix = "old_", "new_"
 	// DetailRecordUnmapped marks a ColumnsMissing whose columns are not added, because existing ones
 	// may hold their part of the record. DetailCandidatePrefix precedes the name of each of those,
 	// and with StatusUnmapped, of each column that may mark published rows.
@@ -80,6 +87,22 @@ const RefusedTimestamp = "the timestamps of records come from the relay's clock,
 // HeaderDetail returns the detail that identifies a custom HTTP header's value file, such as
 // "header_0" for the first header.
 func HeaderDetail(index int) string { return fmt.Sprint("header_", index) }
+
+// MarkChange turns the details of MarkChanged into text such as `, from sentAt "a" to sentAt "b"`.
+// It leaves out the settings that stay the same.
+func MarkChange(details []string) string {
+	describe := func(prefix, otherPrefix string) string {
+		var settings []string
+		for _, detail := range details {
+			if rest, isOwn := strings.CutPrefix(detail, prefix); isOwn && !slices.Contains(details, otherPrefix+rest) {
+				setting, value, _ := strings.Cut(rest, "_")
+				settings = append(settings, setting+" "+strconv.Quote(value))
+			}
+		}
+		return cmp.Or(strings.Join(settings, ", "), "another mark")
+	}
+	return ", from " + describe(DetailOldMarkPrefix, DetailNewMarkPrefix) + " to " + describe(DetailNewMarkPrefix, DetailOldMarkPrefix)
+}
 
 // MaxSessions bounds the database sessions that one list of details names.
 const MaxSessions = 3

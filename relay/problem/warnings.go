@@ -10,6 +10,20 @@ var (
 		Meaning: "A role that can insert into the outbox, directly or through a view or rule, " +
 			"lacks EXECUTE on a function of the [trigger](../guides/tables.md#notifications) `relayfleet_wake`, so its inserts fail.",
 	})
+	MarkChanged = define("MarkChanged", Row{
+		Dependency: Schema, Severity: Warning,
+		Message: "spec.mapping tells its published rows by another mark than its indexes do, " +
+			"so new events may count as published: correct spec.mapping, or confirm the change",
+		Meaning: "The mapping has [another mark](../guides/tables.md#change-what-marks-a-row-as-published) than the relays' indexes, " +
+			"but no row would be published again. Only running relays report this as a warning.",
+	}, Row{
+		Dependency: Schema, Severity: Blocking, Recovery: NeedsUser,
+		Message: "spec.mapping changes what marks a row of table {table} as published{markChange}: correct spec.mapping, " +
+			"or to change the mark on purpose, suspend the fleet and run the SQL that relayfleet schema check prints",
+		Meaning: "The mapping has another `sentAt`, `failedAt`, status column or status value than the relays' indexes were built for, " +
+			"so published rows could be sent again, or new ones never.",
+		Action: "Correct `spec.mapping`, or [confirm the change](../guides/tables.md#change-what-marks-a-row-as-published).",
+	})
 	SequenceRunsOut = define("SequenceRunsOut", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "80% of its ids are used, and the application's inserts will fail when they run out",

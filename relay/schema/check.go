@@ -200,6 +200,7 @@ func (c *Checker) checkEssentials(ctx context.Context, r *run) {
 
 	r.read(ctx, facts.ReadDefinition)
 	r.judge(rules.OtherPreset(r.changes.ExistingRows != ""), rules.FilterValues)
+	r.ask(ctx, rules.ChangedMark)
 	r.read(ctx, suggest.ReadRecordColumns)
 	if c.outbox.Mapping.ByShard() {
 		checkDefinitionByShard(ctx, r)
@@ -395,8 +396,8 @@ func (r *run) ask(ctx context.Context, chosen ...rules.Query) {
 }
 
 // hasEnded says whether the remaining steps are skipped. A check ends at an error, and that of a
-// waiting relay also at a blocking finding. It also ends if the table belongs to another preset,
-// because further fixes would alter the table for the wrong preset.
+// waiting relay also at a blocking finding. It also ends if the table belongs to another preset or
+// has another mark, because further fixes would alter the table for the wrong settings.
 func (r *run) hasEnded() bool {
 	if r.err != nil {
 		return true
@@ -404,7 +405,9 @@ func (r *run) hasEnded() bool {
 	if r.facts.Caller.IsWaiting && r.isBlocked() {
 		return true
 	}
-	return slices.ContainsFunc(r.findings, func(f Finding) bool { return f.Code == problem.PresetMismatch })
+	return slices.ContainsFunc(r.findings, func(f Finding) bool {
+		return f.Code == problem.PresetMismatch || (f.Code == problem.MarkChanged && len(f.Statements) > 0)
+	})
 }
 
 func (r *run) isBlocked() bool { return Blocks(r.findings) != nil }

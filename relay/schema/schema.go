@@ -75,7 +75,12 @@ type Report struct {
 // another program may have published.
 func (r Report) NeedsChoiceOfRows() bool {
 	addsColumns := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == problem.ColumnsMissing && f.IsAdditive() })
-	return addsColumns && !r.knowsPublishedRows
+	return addsColumns && !r.knowsPublishedRows && !r.ChangesMark()
+}
+
+// ChangesMark says whether the settings tell published rows by another mark than the table has.
+func (r Report) ChangesMark() bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == problem.MarkChanged })
 }
 
 // NoteUnpublishedColumns calls note with a sentence about UnpublishedColumns, if there are any.

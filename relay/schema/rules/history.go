@@ -243,16 +243,17 @@ func judgeColumn(ctx context.Context, db *facts.Session, f facts.Facts, c facts.
 
 // hasUnmarkedRow says whether a row that relays would publish meets the condition. It searches the
 // queued and the delayed rows of a table in use separately, because each state has its own index.
+// Relays have put the delayed rows of a served table there themselves, perhaps to republish them.
 func hasUnmarkedRow(ctx context.Context, db *facts.Session, f facts.Facts, condition string) (bool, error) {
 	condition = facts.And(f.Unmarked(), condition)
 	due := f.Mapping.NextAttemptAt
 	if f.IsUnused() || !f.Usable(due) {
 		return facts.HasRow(ctx, db, f, condition)
 	}
-	if found, err := facts.HasRow(ctx, db, f, facts.And(condition, quoted(due)+" IS NOT NULL")); found || err != nil {
+	if found, err := facts.HasRow(ctx, db, f, facts.And(condition, quoted(due)+" IS NULL")); found || err != nil || f.IsServed() {
 		return found, err
 	}
-	return facts.HasRow(ctx, db, f, facts.And(condition, quoted(due)+" IS NULL"))
+	return facts.HasRow(ctx, db, f, facts.And(condition, quoted(due)+" IS NOT NULL"))
 }
 
 // isEnvelope says whether the payload or the headers are generated from the column.

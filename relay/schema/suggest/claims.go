@@ -141,7 +141,7 @@ func (g *guesser) guessRowOrdering(s state, id *Column, keyed bool) {
 // suggestRetention always keeps rows, because a table does not show who deletes them.
 func (g *guesser) suggestRetention() {
 	const why = "Published rows stay, so the table grows forever unless a job of yours deletes them. " +
-		"If the old publisher did that, write Delete, which deletes the old published rows too."
+		"If the old publisher did that, write Delete. With sentSeconds, that deletes the old published rows too."
 	g.add(Entry{Key: "retention.policy", Value: string(settings.RetentionKeep), Why: why})
 }
 

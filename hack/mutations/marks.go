@@ -1,0 +1,24 @@
+package main
+
+import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
+
+const changedMarkRule = "relay/schema/rules/changed_mark.go"
+
+// markMutations are the defects of the rule that guards the mark of published rows (I16).
+var markMutations = []mutation{
+	{
+		"marks: a check that ignores the indexes' mark",
+		overlay.Change{File: "relay/schema/check.go", Old: `r.ask(ctx, rules.ChangedMark)`},
+		test{"relay/schema", "TestMarkFollowsRenames"},
+	},
+	{
+		"marks: relays that only warn of rows that they would resend",
+		overlay.Change{File: changedMarkRule, Old: "\tif resends {", New: "\tif false {"},
+		test{"relay/schema", "TestRelaysStopForAnotherMarkOnlyIfTheyWouldResendARow"},
+	},
+	{
+		"marks: SQL that carries no FAILED row over",
+		overlay.Change{File: "relay/schema/ddl/change_mark.go", Old: `stamp(m.FailedAt, earlier.FailedAt, wasFailed)`},
+		test{"relay/schema", "TestEveryRowKeepsItsStateThroughChangesOfTheMark"},
+	},
+}

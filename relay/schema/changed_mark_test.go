@@ -1,0 +1,157 @@
+package schema_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+)
+
+const contentColumns = "id bigserial PRIMARY KEY, event_id uuid NOT NULL DEFAULT gen_random_uuid(), key text, payload text, lane text DEFAULT 'a'"
+
+// confirmMark requires that Apply refuses the mapping with the text, and accepts it after the SQL
+// that it prints, which leaves no index to build.
+func confirmMark(t *testing.T, d database.Database, use schema.Use, change string) {
+	t.Helper()
+	shown, report := apply(t, ownerChecker(t, d, use), false, "")
+	require.Empty(t, shown)
+	found := find(report, problem.MarkChanged)
+	require.NotNil(t, found, report.Findings)
+	require.Contains(t, found.Message, change)
+	for _, statement := range found.Statements {
+		database.Exec(t, d.Owner, statement)
+	}
+	shown, report = apply(t, ownerChecker(t, d, use), false, "")
+	require.NoError(t, schema.Blocks(report.Findings))
+	require.NotContains(t, strings.Join(shown, "\n"), "CREATE INDEX")
+}
+
+func TestMarksInRowsAreReadFromTheIndexes(t *testing.T) {
+	t.Parallel()
+	for columnType, values := range map[string][4]string{
+		"text": {`it's "new", {a}`, `a\b`, "NULL", "it's over"}, "varchar(9)": {"a", "b", "c", "d"}, "char(3)": {"a", "b", "c", "d"},
+		"smallint": {"0", "1", "2", "-3"}, "integer": {"0", "1", "2", "3"}, `"My Enum"`: {"a", "b", "c", "d"}, "over_enum": {"a", "b", "c", "d"},
+		"boolean": {"false", "", "true", ""},
+	} {
+		t.Run(columnType, func(t *testing.T) {
+			t.Parallel()
+			d, use := database.NewEmpty(t, publicOutbox), schema.Use{Order: byShard.Order}
+			database.Exec(t, d.Owner, `CREATE TYPE "My Enum" AS ENUM ('a', 'b', 'c', 'd'); CREATE DOMAIN over_enum AS "My Enum";
+				CREATE TABLE outbox (`+contentColumns+`, "St""ate" `+columnType+` NOT NULL)`)
+			m := &d.Mapping
+			*m = settings.PresetRelayfleet.Mapping()
+			m.Status, m.Filter = `St"ate`, settings.Filter{Column: "lane", Values: []string{"a"}}
+			m.Ready, m.InProgress, m.Sent, m.Failed = values[0], values[1], values[2], values[3]
+			_, report := apply(t, ownerChecker(t, d, use), false, "")
+			require.NoError(t, schema.Blocks(report.Findings))
+			states := slices.DeleteFunc([]string{m.Ready, m.Sent, m.Failed}, func(value string) bool { return value == "" })
+			database.Exec(t, d.Owner, `INSERT INTO outbox ("St""ate") SELECT unnest($1::text[])::`+columnType, states)
+
+			m.Filter.Values = []string{"a", "b"}
+			require.Nil(t, find(checkAll(t, ownerChecker(t, d, use)), problem.MarkChanged), "a filter is no part of the mark")
+			m.Ready, m.Sent, states[0], states[1] = m.Sent, m.Ready, states[1], states[0]
+			requireCode(t, ownerChecker(t, d, use).Check(t.Context()), problem.MarkChanged)
+			confirmMark(t, d, use, "from ready ")
+			require.Equal(t, states, database.Query[[]string](t, d.Owner, `SELECT array_agg("St""ate"::text ORDER BY id) FROM outbox`))
+		})
+	}
+}
+
+func requireCode(t *testing.T, err error, code problem.Code) {
+	t.Helper()
+	var found *problem.Problem
+	require.ErrorAs(t, err, &found)
+	require.Equal(t, code, found.Code)
+}
+
+func TestEveryRowKeepsItsStateThroughChangesOfTheMark(t *testing.T) {
+	t.Parallel()
+	d := database.NewEmpty(t, publicOutbox)
+	database.Exec(t, d.Owner, `CREATE DOMAIN flag AS boolean; CREATE TABLE outbox (`+contentColumns+`, phase text NOT NULL DEFAULT 'READY',
+			"isDone" flag, sent_at timestamptz, failed_at timestamptz) PARTITION BY RANGE (id);
+		CREATE TABLE everything PARTITION OF outbox DEFAULT;
+		INSERT INTO outbox (payload, sent_at, failed_at) VALUES ('waiting', NULL, NULL), ('published', now(), NULL), ('failed', NULL, now())`)
+	requireStates := func(published, failed string) {
+		t.Helper()
+		require.Equal(t, "waiting published failed", database.Query[string](t, d.Owner,
+			"SELECT string_agg(CASE WHEN "+published+" THEN 'published' WHEN "+failed+" THEN 'failed' ELSE 'waiting' END, ' ' ORDER BY id) FROM outbox"))
+	}
+	use := func(m outbox.Mapping) { d.Mapping, d.Mapping.PartitionKey = m, "id" }
+	queue, inRows := settings.PresetQueue.Mapping(), settings.PresetRelayfleet.Mapping()
+	use(queue)
+	apply(t, ownerChecker(t, d, byShard), false, "")
+
+	d.Mapping.SentAt, d.Mapping.FailedAt = "isDone", "gave_up_at"
+	confirmMark(t, d, byShard, `from sentAt "sent_at", failedAt "failed_at" to sentAt "isDone", failedAt "gave_up_at"`)
+	requireStates(`"isDone"`, "gave_up_at IS NOT NULL")
+
+	inRows.Status, inRows.NextAttemptAt, inRows.Attempts = "phase", "due_at", "tries"
+	use(inRows)
+	confirmMark(t, d, schema.Use{}, `from sentAt "isDone", failedAt "gave_up_at" to status "phase"`)
+	requireStates("phase = 'SENT'", "phase = 'FAILED'")
+
+	d.Mapping.Failed = "DEAD"
+	confirmMark(t, d, schema.Use{}, `from failed "FAILED" to failed "DEAD"`)
+	requireStates("phase = 'SENT'", "phase = 'DEAD'")
+
+	queue.SentAt, queue.FailedAt = "relay_sent_at", "relay_failed_at"
+	use(queue)
+	confirmMark(t, d, byShard, `to sentAt "relay_sent_at"`)
+	requireStates("relay_sent_at IS NOT NULL", "relay_failed_at IS NOT NULL")
+}
+
+func TestMarkFollowsRenames(t *testing.T) {
+	t.Parallel()
+	d := newQueue(t)
+	database.Exec(t, d.Owner, "ALTER TABLE outbox RENAME sent_at TO done_at; ALTER TABLE outbox RENAME TO events")
+	d.Table.Name = "events"
+	require.Contains(t, find(checkAll(t, ownerChecker(t, d, byShard)), problem.MarkChanged).Message, `from sentAt "done_at" to sentAt "sent_at"`)
+	d.Mapping.SentAt = "done_at"
+	require.Nil(t, find(checkAll(t, ownerChecker(t, d, byShard)), problem.MarkChanged))
+}
+
+func TestRelaysStopForAnotherMarkOnlyIfTheyWouldResendARow(t *testing.T) {
+	t.Parallel()
+	d := newQueue(t)
+	database.Exec(t, d.Owner, threeEvents+"ALTER TABLE outbox ADD done_at timestamptz; GRANT ALL ON outbox TO "+d.Role)
+	d.Mapping.SentAt = "done_at"
+	relay := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
+	require.NoError(t, relay.Check(t.Context()))
+	report, err := relay.Monitor(t.Context())
+	require.NoError(t, err)
+	require.Contains(t, schema.Codes(report.Findings, schema.Warning), problem.MarkChanged)
+
+	database.Exec(t, d.Owner, "UPDATE outbox SET sent_at = now(), next_attempt_at = now() - interval '1 s' WHERE id = 2")
+	requireProblem(t, relay.Check(t.Context()), problem.MarkChanged,
+		"old_sentAt_sent_at", "old_failedAt_failed_at", "new_sentAt_done_at", "new_failedAt_failed_at")
+}
+
+// Carried back, such a mark would cover every waiting row.
+func TestMarkThatRelaysCannotWriteGetsNoSQL(t *testing.T) {
+	t.Parallel()
+	d := newQueue(t)
+	database.Exec(t, d.Owner, "ALTER TABLE outbox ADD updated_at timestamptz NOT NULL DEFAULT now()")
+	d.Mapping.SentAt = "updated_at"
+	report := requireRefusal(t, d, byShard)
+	require.Equal(t, []problem.Code{problem.MarkChanged, problem.ColumnsUnwritable}, schema.Codes(report.Findings, schema.Blocking))
+	require.Empty(t, report.Findings[0].Statements)
+}
+
+func TestIndexesOfAnOldPollerAreNoEvidence(t *testing.T) {
+	t.Parallel()
+	d := database.NewEmpty(t, publicOutbox)
+	d.Mapping = settings.PresetQueue.Mapping()
+	database.Exec(t, d.Owner, `CREATE TABLE outbox (`+contentColumns+`, created_at timestamptz, phase text, due timestamptz, dead timestamptz, done timestamptz);
+		CREATE INDEX outbox_queue ON outbox (created_at) WHERE phase = ANY ('{NEW,BUSY}');
+		CREATE INDEX outbox_due ON outbox (due, id) WHERE due IS NOT NULL AND dead IS NULL AND done IS NULL;
+		CREATE INDEX outbox_failed ON outbox (dead, id) WHERE dead IS NOT NULL AND done IS NULL`)
+	_, report := apply(t, ownerChecker(t, d, byShard), false, "")
+	require.NoError(t, schema.Blocks(report.Findings))
+}

@@ -1,0 +1,155 @@
+package rules
+
+import (
+	"context"
+	"slices"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+)
+
+// ChangedMark finds settings that tell published rows by another mark than the table's indexes do
+// (guarantee I16). Commands refuse such settings. Relays stop only if they would publish a row
+// again, because a fleet that changed its mark long ago looks the same. For that reason, a table
+// that has indexes for both marks passes too, unless it has such a row.
+func ChangedMark(ctx context.Context, db *facts.Session, f facts.Facts) (_ []Finding, err error) {
+	earlier, outdated := earlierMarks(f)
+	if len(earlier) == 0 {
+		return nil, nil
+	}
+	if !f.Mapping.ByShard() {
+		f, err = facts.ReadStatuses(ctx, db, f)
+		if err != nil {
+			return nil, err
+		}
+	}
+	isConfirmed, err := hasIndexOfOwnMark(ctx, db, f)
+	if err != nil {
+		return nil, err
+	}
+	previous, resends, err := findResentRow(ctx, db, f, earlier, isConfirmed)
+	if err != nil || (isConfirmed && !resends) {
+		return nil, err
+	}
+	details := slices.Concat(markDetails(problem.DetailOldMarkPrefix, previous), markDetails(problem.DetailNewMarkPrefix, f.Mark()))
+	found := Finding{
+		Code: problem.MarkChanged, Severity: Blocking, Details: details,
+		Message: "the settings change what marks a row as published" + problem.MarkChange(details),
+		Advice:  "correct the mapping. To change the mark on purpose, fix the other findings first, and schema check prints the SQL",
+	}
+	if resends {
+		found.Message += ", so relays would publish rows again"
+	} else if f.Caller.IsRelay {
+		found.Severity = Warning
+	}
+	if f.Caller.IsRelay {
+		found.Advice = "correct the mapping, or confirm the change with the SQL that schema check prints"
+	} else if canWriteMark(f) {
+		found.Advice = "correct the mapping. To change the mark on purpose, suspend the fleet, run the SQL below in psql as the table's owner, " +
+			"and then run schema apply. Rows that already have the new mark count as published"
+		found.Statements, err = ddl.ChangeMark(ctx, db, f, earlier, outdated)
+	}
+	return []Finding{found}, err
+}
+
+// earlierMarks returns the marks other than that of the settings for which the table has indexes,
+// and the names of those indexes.
+func earlierMarks(f facts.Facts) (marks []facts.Mark, indexes []string) {
+	for _, i := range f.Indexes {
+		m, isFound := f.IndexedMark(i)
+		if !isFound || !i.Valid || m.Allows(f.Mark()) {
+			continue
+		}
+		if !slices.ContainsFunc(marks, func(known facts.Mark) bool { return known.Allows(m) }) {
+			marks = append(marks, m)
+		}
+		indexes = append(indexes, f.IndexesBeside(i, m)...)
+	}
+	return marks, ddl.Distinct(indexes)
+}
+
+func canReadMark(f facts.Facts) bool { return f.AllUsable() && len(f.InvalidStatuses) == 0 }
+
+// canWriteMark says whether relays could use the new mark. Otherwise the user would confirm a mark
+// such as created_at, and the way back would carry it over to every waiting row.
+func canWriteMark(f facts.Facts) bool {
+	if f.Mapping.ByShard() {
+		return canReadMark(f) && len(StateColumns(f)) == 0
+	}
+	return canReadMark(f) && len(ClaimColumns(f)) == 0
+}
+
+// hasIndexOfOwnMark also counts an index that the user has made under another name.
+func hasIndexOfOwnMark(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
+	others := f
+	others.Indexes = nil
+	for _, i := range f.Indexes {
+		if m, isFound := f.IndexedMark(i); !isFound {
+			others.Indexes = append(others.Indexes, i)
+		} else if i.Valid && m.Allows(f.Mark()) {
+			return true, nil
+		}
+	}
+	if !canReadMark(f) {
+		return false, nil
+	}
+	name, err := facts.FindEquivalentIndex(ctx, db, others, f.StoreSQL().Indexes(f.Layout)[0])
+	return name != "", err
+}
+
+// findResentRow searches for a row that the settings call waiting and an earlier mark calls
+// published. It returns that mark, or else the first one.
+func findResentRow(
+	ctx context.Context, db *facts.Session, f facts.Facts, earlier []facts.Mark, isConfirmed bool,
+) (_ facts.Mark, isFound bool, _ error) {
+	columns, own := f.Layout.Columns, f.Mark()
+	waiting, _, _ := own.States(columns)
+	for _, m := range earlier {
+		hasNewValues := isConfirmed && m.Status != "" && m.Status == own.Status // The earlier mark calls those published.
+		if hasNewValues || !canReadMark(f) || !f.Usable(m.SentAt, m.Status) {
+			continue
+		}
+		_, _, published := m.States(columns)
+		found, err := facts.HasRow(ctx, db, f, facts.And(waiting, f.Filter(), published, isNotRepublished(f, m, isConfirmed)))
+		if isTimeout(err) && isConfirmed { // The search reads the backlog, and a long one must not stop a fleet.
+			continue
+		}
+		if found || err != nil {
+			return m, found, err
+		}
+	}
+	return earlier[0], false, nil
+}
+
+// isNotRepublished leaves out the rows that a replay has asked for again, which clears only the
+// mark of the settings. Their due time tells them apart.
+func isNotRepublished(f facts.Facts, earlier facts.Mark, isConfirmed bool) string {
+	columns, due := f.Layout.Columns, f.Mapping.NextAttemptAt
+	hasTime := earlier.SentAt != "" && !columns.IsFlag(earlier.SentAt)
+	switch byShard := f.Mapping.ByShard(); {
+	case hasTime && (byShard || isConfirmed):
+		return "(" + columns.Time(due) + " > " + columns.Time(earlier.SentAt) + ") IS NOT TRUE"
+	case byShard && isConfirmed:
+		return quoted(due) + " IS NULL"
+	}
+	return ""
+}
+
+func markDetails(prefix string, m facts.Mark) (details []string) {
+	add := func(setting string, values ...string) {
+		for _, value := range values {
+			details = append(details, prefix+setting+"_"+value)
+		}
+	}
+	if m.Status == "" {
+		add("sentAt", m.SentAt)
+		add("failedAt", m.FailedAt)
+		return details
+	}
+	add("status", m.Status)
+	add("ready", m.Waiting[0])
+	add("inProgress", m.Waiting[1:]...)
+	add("failed", m.Failed...)
+	return details
+}
