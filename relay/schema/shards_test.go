@@ -99,7 +99,8 @@ func TestPublishedRowsOfStatusTableAreNotPublishedAgain(t *testing.T) {
 			}
 			shown, checked := apply(t, ownerChecker(t, d, byShard), false, d.Role)
 			require.Empty(t, shown)
-			requireProblem(t, schema.Blocks(checked.Findings), problem.StatusUnmapped, "status", "candidate_"+preset.Mapping().Status)
+			requireCode(t, checked.Refusal(), problem.MarkChanged)
+			requireProblem(t, schema.Blocks(checked.Findings[1:]), problem.StatusUnmapped, "status", "candidate_"+preset.Mapping().Status)
 
 			require.Empty(t, runPrintedFixes(t, d, byShard))
 			database.Exec(t, d.Owner, insert, 3)

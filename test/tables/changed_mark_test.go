@@ -50,9 +50,11 @@ func requireTwoMappingsWork(u *user) {
 	u.run(republishAll)
 	u.run(apply)
 	u.run(drain)
-	published := u.records()
-	require.Equal(u.t, []string{"k old", "k new", "k later", "k old", "k new", "k later"}, published)
+	require.Equal(u.t, []string{"k old", "k new", "k later", "k old", "k new", "k later"}, u.records())
+}
 
+func requireChangeBackNeedsConfirming(u *user) {
+	published := u.records()
 	u.configure(markedBySentAt)
 	for _, command := range append([]string{drain}, waysToApply...) {
 		require.Regexp(u.t, `from sentAt \\?"done_at\\?" to sentAt \\?"sent_at\\?", so relays would publish rows again`, u.refused(command))
@@ -70,6 +72,7 @@ func TestFleetsThatChangedTheirMarkGoOn(t *testing.T) {
 		"indexes of two mappings": func(u *user) {
 			u.changeMarkAsEarlierBuildsDid()
 			requireTwoMappingsWork(u)
+			requireChangeBackNeedsConfirming(u)
 		},
 		"indexes of the user's making": func(u *user) {
 			u.changeMarkAsEarlierBuildsDid()

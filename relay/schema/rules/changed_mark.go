@@ -2,6 +2,7 @@ package rules
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -123,17 +124,21 @@ func findResentRow(
 }
 
 // isNotRepublished leaves out the rows that a replay has asked for again, which clears only the
-// mark of the settings. Their due time tells them apart.
+// mark of the settings. If the earlier mark has no time, a replay may also be older than it, which
+// is worth the risk only for a fleet that has the indexes of its own mark.
 func isNotRepublished(f facts.Facts, earlier facts.Mark, isConfirmed bool) string {
-	columns, due := f.Layout.Columns, f.Mapping.NextAttemptAt
-	hasTime := earlier.SentAt != "" && !columns.IsFlag(earlier.SentAt)
-	switch byShard := f.Mapping.ByShard(); {
-	case hasTime && (byShard || isConfirmed):
-		return "(" + columns.Time(due) + " > " + columns.Time(earlier.SentAt) + ") IS NOT TRUE"
-	case byShard && isConfirmed:
-		return quoted(due) + " IS NULL"
+	since := "'-infinity'"
+	if earlier.SentAt != "" && !f.Layout.Columns.IsFlag(earlier.SentAt) {
+		since = f.Layout.Columns.Time(earlier.SentAt)
+	} else if !isConfirmed {
+		return ""
 	}
-	return ""
+	if !f.Audit().IsUsable() {
+		return ""
+	}
+	// The new names keep the audit table's columns from hiding those of the outbox.
+	return fmt.Sprintf("NOT EXISTS (SELECT FROM (SELECT id, replayed_at FROM %s WHERE outbox = %d::oid) AS r (relayfleet_id, relayfleet_time) "+
+		"WHERE relayfleet_id = %s::text AND relayfleet_time > %s)", f.Audit().SQL(), f.Relation.OID, quoted(f.Mapping.ID), since)
 }
 
 func markDetails(prefix string, m facts.Mark) (details []string) {

@@ -1,0 +1,29 @@
+//go:build verify
+
+//verify:check upgrades/relays
+
+package tables
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/test/kit/relays"
+	"github.com/relayfleet/relayfleet/test/kit/releases"
+)
+
+// The previous version adds the new column without a question, and builds a second set of indexes.
+func TestUpgradeWithTheIndexesOfTwoMappings(t *testing.T) {
+	buildProgram(t)
+	previous, err := relays.BuildCommit(t.Context(), t.TempDir(), releases.WithTableOrder)
+	require.NoError(t, err)
+	u := newUser(t)
+	u.serve(markedBySentAt, publishRows)
+	u.configure(markedByDoneAt)
+	u.run(`PATH="$1:$PATH"; `+apply, filepath.Dir(previous))
+	u.sql("UPDATE outbox SET done_at = sent_at")
+	requireTwoMappingsWork(u)
+	requireChangeBackNeedsConfirming(u)
+}
