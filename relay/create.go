@@ -131,7 +131,7 @@ func (r *Relay) applySchema(ctx context.Context, db *postgres.DB) error {
 		Warn:         func(p report.Publication) { r.log.Warn("subscribers need the same DDL", "note", p.Warning()) },
 	})
 	switch {
-	case err == nil && left.ChangesMark() && checker.Check(ctx) == nil:
+	case err == nil && left.ChangedMark() != nil && checker.Check(ctx) == nil:
 		return nil // The fleet may have changed its mark long ago. The schema check warns of that.
 	case err == nil:
 		left.NoteUnpublishedColumns(note)

@@ -154,9 +154,8 @@ func applyAsOwner(ctx context.Context, s settings.Settings, db *postgres.DB, cha
 	}
 	left, err := checker.Apply(ctx, changes)
 	left.NoteUnpublishedColumns(changes.Note)
-	if i := slices.IndexFunc(left.Findings, schema.Finding.NeedsUser); i >= 0 && left.ChangesMark() {
-		// No relay has the new settings, so only the Job's log can show the SQL.
-		return errors.Join(left.Refusal(), errors.New(strings.Join(left.Findings[i].Statements, "\n")))
+	if changed := left.ChangedMark(); changed != nil { // No relay has the new settings, so only the Job's log can show the SQL.
+		return fmt.Errorf("%w\n%s", left.Refusal(), strings.Join(changed.Statements, "\n"))
 	}
 	return cmp.Or(err, left.Refusal(), schema.Blocks(left.Findings))
 }

@@ -222,7 +222,7 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	failure.Refusal = backlog.ClampRefusal(failure.Refusal)
 	remedy := remedies.Provision(&s.relay.Spec, failure)
 	message := fmt.Sprintf("Job %q has failed and will be retried: %s", job.Name, remedy.Message)
-	// A retry deletes the log, which the user may need. A corrected spec still replaces the Job at once.
+	// A retry deletes the log that the user needs. A corrected spec still replaces the Job at once.
 	shortestDelay := longestProvisionDelay
 	switch showLog := resources.ProvisionLogCommand(job.Namespace, job.Name); {
 	case failure.Code.IsMappingMismatch(failure.Details):

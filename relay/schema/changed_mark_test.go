@@ -155,3 +155,34 @@ func TestIndexesOfAnOldPollerAreNoEvidence(t *testing.T) {
 	_, report := apply(t, ownerChecker(t, d, byShard), false, "")
 	require.NoError(t, schema.Blocks(report.Findings))
 }
+
+func TestCorrectedStatusOfWaitingRowsStopsAndLosesNothing(t *testing.T) {
+	t.Parallel()
+	d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: strings.Repeat("long", 15)})
+	table := d.Table.SQL()
+	database.Exec(t, d.Owner, "CREATE TABLE "+table+" ("+contentColumns+", status text NOT NULL);"+
+		"INSERT INTO "+table+" (status) VALUES ('SENT'), ('NEW'), ('FAILED'), ('HOLD')")
+	d.Mapping = settings.PresetRelayfleet.Mapping()
+	d.Mapping.Ready = "NWE"
+	apply(t, ownerChecker(t, d, schema.Use{}), false, "")
+	d.Mapping.Ready, d.Mapping.Failed = "NEW", "DEAD"
+	require.NoError(t, ownerChecker(t, d, schema.Use{}).Check(t.Context()))
+	confirmMark(t, d, schema.Use{}, `from ready "NWE", failed "FAILED" to ready "NEW", failed "DEAD"`)
+	require.Equal(t, "SENT NEW DEAD HOLD", database.Query[string](t, d.Owner, "SELECT string_agg(status, ' ' ORDER BY id) FROM "+table))
+}
+
+func TestChangeOfTheMarkCoversRowsOutsideTheFilterAndSparesTheUsersIndexes(t *testing.T) {
+	t.Parallel()
+	d := database.NewEmpty(t, publicOutbox)
+	database.Exec(t, d.Owner, `CREATE TABLE outbox (`+contentColumns+`, sent_at timestamptz);
+		CREATE UNIQUE INDEX outbox_due ON outbox (event_id, key) WHERE sent_at IS NULL;
+		CREATE INDEX outbox_sent ON outbox (key) WHERE sent_at IS NOT NULL;
+		INSERT INTO outbox (lane, sent_at) VALUES ('b', now())`)
+	d.Mapping = settings.PresetQueue.Mapping()
+	apply(t, ownerChecker(t, d, byShard), false, "")
+	d.Mapping.SentAt, d.Mapping.Filter = "done_at", settings.Filter{Column: "lane", Values: []string{"a"}}
+	confirmMark(t, d, byShard, "done_at")
+	require.True(t, database.Query[bool](t, d.Owner, "SELECT done_at = sent_at FROM outbox"))
+	require.Equal(t, "outbox_due outbox_sent", database.Query[string](t, d.Owner,
+		"SELECT string_agg(indexname, ' ' ORDER BY indexname) FROM pg_indexes WHERE tablename = 'outbox' AND indexdef ~ 'sent_at'"))
+}

@@ -75,12 +75,16 @@ type Report struct {
 // another program may have published.
 func (r Report) NeedsChoiceOfRows() bool {
 	addsColumns := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == problem.ColumnsMissing && f.IsAdditive() })
-	return addsColumns && !r.knowsPublishedRows && !r.ChangesMark()
+	return addsColumns && !r.knowsPublishedRows && r.ChangedMark() == nil
 }
 
-// ChangesMark says whether the settings tell published rows by another mark than the table has.
-func (r Report) ChangesMark() bool {
-	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == problem.MarkChanged })
+// ChangedMark returns the finding that the settings have another mark of published rows than the
+// table, or nil.
+func (r Report) ChangedMark() *Finding {
+	if i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Code == problem.MarkChanged }); i >= 0 {
+		return &r.Findings[i]
+	}
+	return nil
 }
 
 // NoteUnpublishedColumns calls note with a sentence about UnpublishedColumns, if there are any.

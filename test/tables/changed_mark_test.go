@@ -1,7 +1,6 @@
 package tables
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 
@@ -113,7 +112,7 @@ func TestLogOfTheJobHasTheSQLThatChangesTheMark(t *testing.T) {
 		require.Contains(t, u.refused(provision+flags), `from sentAt "sent_at" to sentAt "done_at"`)
 	}
 	log := u.refused(provision)
-	for statement := range strings.SplitAfterSeq(log[regexp.MustCompile(`(?m)^ALTER TABLE`).FindStringIndex(log)[0]:], ";\n") {
+	for statement := range strings.SplitAfterSeq(log[strings.LastIndex(log, "\nSET lock_timeout"):], ";\n") {
 		u.sql(statement)
 	}
 	u.run(provision)

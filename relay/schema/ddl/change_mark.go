@@ -14,20 +14,20 @@ import (
 // ChangeMark returns the SQL by which a user confirms the mark of the settings. It carries the
 // earlier marks over, and replaces their indexes. One transaction does the first and drops the
 // indexes, because they alone make commands refuse the new mark.
-func ChangeMark(ctx context.Context, db *facts.Session, f facts.Facts, earlier []facts.Mark, indexes []string) ([]string, error) {
-	statements := append(AddColumns(f, slices.Sorted(maps.Keys(f.Planned))...), "BEGIN;")
+func ChangeMark(ctx context.Context, db *facts.Session, f facts.Facts, earlier []facts.Mark) ([]string, error) {
+	statements := slices.Concat([]string{"SET lock_timeout = '3s';"}, AddColumns(f, slices.Sorted(maps.Keys(f.Planned))...), []string{"BEGIN;"})
 	for _, m := range earlier {
 		statements = append(statements, carryOver(f, m)...)
 	}
 	var names, drops []string
 	f.Indexes = slices.Clone(f.Indexes)
 	for n, i := range f.Indexes {
-		if slices.Contains(indexes, i.Name) {
+		if slices.ContainsFunc(earlier, func(m facts.Mark) bool { return f.IsBuiltFor(i, m) }) {
 			f.Indexes[n].Valid = false // This frees its name.
 			names, drops = append(names, outbox.Table{Schema: f.Table.Schema, Name: i.Name}.SQL()), append(drops, DropIndex(f, i.Name))
 		}
 	}
-	statements = append(statements, "SET LOCAL lock_timeout = '1s';", "DROP INDEX "+strings.Join(names, ", ")+";", "COMMIT;")
+	statements = append(statements, "DROP INDEX "+strings.Join(names, ", ")+";", "COMMIT;", "RESET lock_timeout;")
 	if f.IsPlanned(f.Mapping.Sequence) { // Apply has to number the rows before it can build the indexes.
 		return statements, nil
 	}
@@ -46,7 +46,7 @@ func carryOver(f facts.Facts, earlier facts.Mark) (updates []string) {
 	m, columns := f.Mapping, f.Layout.Columns
 	wasWaiting, wasFailed, wasPublished := earlier.States(columns)
 	update := func(column, value, condition string) {
-		updates = append(updates, fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s;", f.Target(), quoted(column), value, facts.And(condition, f.Filter())))
+		updates = append(updates, fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s;", f.Target(), quoted(column), value, condition))
 	}
 	if m.ByShard() {
 		stamp := func(column, from, condition string) {
@@ -66,15 +66,16 @@ func carryOver(f facts.Facts, earlier facts.Mark) (updates []string) {
 	isWaiting, isFailed, isPublished := f.Mark().States(columns)
 	status := "CASE WHEN " + wasPublished + " THEN " + literal(m.Sent)
 	changes := []string{facts.And(wasPublished, "("+isWaiting+" OR "+isFailed+")")}
-	hasSameColumn := earlier.Status == m.Status
+	filter := "" // Rows outside the filter need their marks too, in case it is widened.
 	if m.Failed != "" {
 		status += " WHEN " + wasFailed + " THEN " + literal(m.Failed)
 		changes = append(changes, facts.And(wasFailed, isWaiting))
 	}
-	if hasSameColumn {
+	if earlier.Status == m.Status {
+		filter = f.Filter() // Another program may rely on the statuses of the other rows.
 		status += " WHEN " + wasWaiting + " THEN " + literal(m.Ready)
-		changes = append(changes, facts.And("NOT ("+wasPublished+")", isPublished), facts.And(wasWaiting, isFailed))
+		changes = append(changes, facts.And("("+wasWaiting+" OR "+wasFailed+")", isPublished), facts.And(wasWaiting, isFailed))
 	}
-	update(m.Status, status+" ELSE "+f.Status()+" END", "(("+strings.Join(changes, ") OR (")+"))")
+	update(m.Status, status+" ELSE "+f.Status()+" END", facts.And("(("+strings.Join(changes, ") OR (")+"))", filter))
 	return updates
 }

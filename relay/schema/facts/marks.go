@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,6 +18,9 @@ type Mark struct {
 	Status           string
 	// Waiting holds the statuses ready and inProgress, in that order.
 	Waiting, Failed []string
+	// Sent is the status of published rows, which indexes do not show. While it is empty, any other
+	// status counts as published.
+	Sent string
 }
 
 // Mark returns the mark of the settings.
@@ -41,14 +45,17 @@ func (m Mark) Allows(own Mark) bool {
 }
 
 // States returns the SQL conditions for the rows that the mark calls waiting, FAILED and published.
-// Indexes do not show the status of published rows, so any other status counts as that.
 func (m Mark) States(columns outbox.Columns) (waiting, failed, published string) {
 	if m.Status == "" {
 		unsent := columns.IsUnset(m.SentAt)
 		return And(columns.IsUnset(m.FailedAt), unsent), And(columns.IsSet(m.FailedAt), unsent), columns.IsSet(m.SentAt)
 	}
 	isAnyOf := func(values []string) string { return columns.Comparable(m.Status) + outbox.IsAnyOf(values) }
-	return isAnyOf(m.Waiting), isAnyOf(m.Failed), "NOT " + isAnyOf(slices.Concat(m.Waiting, m.Failed))
+	published = "NOT " + isAnyOf(slices.Concat(m.Waiting, m.Failed))
+	if m.Sent != "" {
+		published = isAnyOf([]string{m.Sent})
+	}
+	return isAnyOf(m.Waiting), isAnyOf(m.Failed), published
 }
 
 // The patterns match predicates as pg_get_expr prints them, up to the filter's part. Unlike other
@@ -63,29 +70,42 @@ var (
 		printedColumn + ` IS (?:NOT )?NULL\) AND ` + printedColumn + ` IS (?:NULL|NOT TRUE)\)`)
 	waitingPredicate = regexp.MustCompile(`^` + printedColumn + ` = ANY \(('(?:[^']|'')*')`)
 	failedPredicate  = regexp.MustCompile(`^` + printedColumn + ` = ` + printedValue)
-	// indexName splits a name that Apply gives into the table's part and the suffix. The first need
-	// not be the table's name, which may have changed.
-	indexName = regexp.MustCompile(`^(.+)_([a-z]+)\d*$`)
+	// indexSuffix matches the end of a name that Apply gives. The rest need not be the table's name,
+	// which may have been changed or shortened.
+	indexSuffix = regexp.MustCompile(`_([a-z]+)\d*$`)
 )
 
 // IndexedMark returns the mark for which Apply has built the index, if the index has the name and
 // the shape of one that finds unpublished rows. A predicate follows a renamed column.
 func (f Facts) IndexedMark(i Index) (_ Mark, isFound bool) {
-	table, suffix := splitIndexName(i.Name)
-	switch key := i.Keys[0]; suffix {
+	switch key := i.Keys[0]; i.suffix() {
 	case "shards", "due", "delayed", "halted":
-		if parts := shardPredicate.FindStringSubmatch(i.Predicate); parts != nil && (isHash(key) || strings.Contains(key, " & ")) {
-			return Mark{FailedAt: unquote(parts[2]), SentAt: unquote(parts[3])}, true
+		if m := i.markByShard(); m.SentAt != "" && (isHash(key) || strings.Contains(key, " & ")) {
+			return m, true
 		}
 	case "queue":
 		if parts := waitingPredicate.FindStringSubmatch(i.Predicate); parts != nil && strings.Contains(key, "CASE") {
-			return f.markInRows(table, unquote(parts[1]), unquote(parts[2]))
+			return f.markInRows(unquote(parts[1]), unquote(parts[2]))
 		}
 	}
 	return Mark{}, false
 }
 
-func (f Facts) markInRows(table, status, waiting string) (_ Mark, isFound bool) {
+func (i Index) suffix() string {
+	if parts := indexSuffix.FindStringSubmatch(i.Name); parts != nil && !i.Unique {
+		return parts[1]
+	}
+	return ""
+}
+
+func (i Index) markByShard() Mark {
+	if parts := shardPredicate.FindStringSubmatch(i.Predicate); parts != nil {
+		return Mark{FailedAt: unquote(parts[2]), SentAt: unquote(parts[3])}
+	}
+	return Mark{}
+}
+
+func (f Facts) markInRows(status, waiting string) (_ Mark, isFound bool) {
 	m := Mark{Status: status}
 	if pgtype.NewMap().Scan(pgtype.TextArrayOID, pgtype.TextFormatCode, []byte(waiting), &m.Waiting) != nil {
 		return Mark{}, false
@@ -96,40 +116,31 @@ func (f Facts) markInRows(table, status, waiting string) (_ Mark, isFound bool) 
 		}
 	}
 	for _, i := range f.Indexes {
-		ofTable, suffix := splitIndexName(i.Name)
-		isForFailedRows := ofTable == table && suffix == "failed" && kindIsTime(f.Layout.Columns[unquote(i.Keys[0])])
-		if parts := failedPredicate.FindStringSubmatch(i.Predicate); isForFailedRows && parts != nil && unquote(parts[1]) == status {
+		if parts := failedPredicate.FindStringSubmatch(i.Predicate); parts != nil && i.suffix() == "failed" && f.IsBuiltFor(i, m) {
 			m.Failed = append(m.Failed, unquote(parts[2]))
 		}
 	}
 	return m, true
 }
 
-func kindIsTime(c outbox.Column) bool { return strings.HasPrefix(c.Type, "timestamp") }
-
-// IndexesBeside names the indexes that Apply has built together with i, whose mark is m. That
-// includes i.
-func (f Facts) IndexesBeside(i Index, m Mark) (names []string) {
-	column, suffixes := m.SentAt, []string{"shards", "due", "delayed", "halted", "failed", "sent"}
-	if m.Status != "" {
-		column, suffixes = m.Status, []string{"suspects", "failed", "ordered", "halted", "priority", "retention"}
+// IsBuiltFor says whether the index has the name and the shape of one that Apply builds for m.
+func (f Facts) IsBuiltFor(i Index, m Mark) bool {
+	if own, isFound := f.IndexedMark(i); isFound {
+		return own.Allows(m)
 	}
-	table, _ := splitIndexName(i.Name)
-	for _, other := range f.Indexes {
-		ofTable, suffix := splitIndexName(other.Name)
-		hasOurName := ofTable == table && slices.Contains(suffixes, suffix)
-		if other.Name == i.Name || (hasOurName && slices.Contains(f.inputsOf(other.Predicate), quoted(column))) {
-			names = append(names, other.Name)
-		}
+	key, inputs := unquote(i.Keys[0]), f.inputsOf(i.Predicate)
+	isByTime := strings.HasPrefix(f.Layout.Columns[key].Type, "timestamp")
+	testsMark := len(inputs) > 0 && inputs[0] == quoted(cmp.Or(m.Status, m.SentAt))
+	switch suffix := i.suffix(); {
+	case m.Status == "" && suffix == "sent":
+		return testsMark && isByTime
+	case m.Status == "":
+		return slices.Contains([]string{"delayed", "halted", "failed"}, suffix) && i.markByShard().Allows(m)
+	case suffix == "failed", suffix == "retention":
+		return testsMark && isByTime && key != f.Mapping.CreatedAt
+	default:
+		return slices.Contains([]string{"suspects", "ordered", "halted", "priority"}, suffix) && testsMark && len(i.Keys) > 1
 	}
-	return names
-}
-
-func splitIndexName(name string) (table, suffix string) {
-	if parts := indexName.FindStringSubmatch(name); parts != nil {
-		return parts[1], parts[2]
-	}
-	return "", ""
 }
 
 // unquote returns the text of a quoted name or a string constant, and any other word as it is.

@@ -15,7 +15,7 @@ import (
 // again, because a fleet that changed its mark long ago looks the same. For that reason, a table
 // that has indexes for both marks passes too, unless it has such a row.
 func ChangedMark(ctx context.Context, db *facts.Session, f facts.Facts) (_ []Finding, err error) {
-	earlier, outdated := earlierMarks(f)
+	earlier := earlierMarks(f)
 	if len(earlier) == 0 {
 		return nil, nil
 	}
@@ -47,27 +47,22 @@ func ChangedMark(ctx context.Context, db *facts.Session, f facts.Facts) (_ []Fin
 	if f.Caller.IsRelay {
 		found.Advice = "correct the mapping, or confirm the change with the SQL that schema check prints"
 	} else if canWriteMark(f) {
-		found.Advice = "correct the mapping. To change the mark on purpose, suspend the fleet, run the SQL below in psql as the table's owner, " +
-			"and then run schema apply. Rows that already have the new mark count as published"
-		found.Statements, err = ddl.ChangeMark(ctx, db, f, earlier, outdated)
+		found.Advice = "correct the mapping. To change the mark on purpose, suspend the fleet, run the SQL below as the table's owner " +
+			"with psql -v ON_ERROR_STOP=1, and then run schema apply. Rows that have either mark will count as published, " +
+			"so leave the first UPDATE out if the earlier mark was a mistake and covers rows that were never sent"
+		found.Statements, err = ddl.ChangeMark(ctx, db, f, earlier)
 	}
 	return []Finding{found}, err
 }
 
-// earlierMarks returns the marks other than that of the settings for which the table has indexes,
-// and the names of those indexes.
-func earlierMarks(f facts.Facts) (marks []facts.Mark, indexes []string) {
+// earlierMarks returns the marks other than that of the settings for which the table has indexes.
+func earlierMarks(f facts.Facts) (marks []facts.Mark) {
 	for _, i := range f.Indexes {
-		m, isFound := f.IndexedMark(i)
-		if !isFound || !i.Valid || m.Allows(f.Mark()) {
-			continue
-		}
-		if !slices.ContainsFunc(marks, func(known facts.Mark) bool { return known.Allows(m) }) {
+		if m, isFound := f.IndexedMark(i); isFound && i.Valid && !m.Allows(f.Mark()) && !slices.ContainsFunc(marks, m.Allows) {
 			marks = append(marks, m)
 		}
-		indexes = append(indexes, f.IndexesBeside(i, m)...)
 	}
-	return marks, ddl.Distinct(indexes)
+	return marks
 }
 
 func canReadMark(f facts.Facts) bool { return f.AllUsable() && len(f.InvalidStatuses) == 0 }
@@ -100,24 +95,34 @@ func hasIndexOfOwnMark(ctx context.Context, db *facts.Session, f facts.Facts) (b
 }
 
 // findResentRow searches for a row that the settings call waiting and an earlier mark calls
-// published. It returns that mark, or else the first one.
+// published. It returns that mark, or else the first one. It fills in Sent where it learns that.
 func findResentRow(
 	ctx context.Context, db *facts.Session, f facts.Facts, earlier []facts.Mark, isConfirmed bool,
 ) (_ facts.Mark, isFound bool, _ error) {
-	columns, own := f.Layout.Columns, f.Mark()
-	waiting, _, _ := own.States(columns)
-	for _, m := range earlier {
-		hasNewValues := isConfirmed && m.Status != "" && m.Status == own.Status // The earlier mark calls those published.
-		if hasNewValues || !canReadMark(f) || !f.Usable(m.SentAt, m.Status) {
+	columns, sent := f.Layout.Columns, f.Mapping.Sent
+	waiting, _, _ := f.Mark().States(columns)
+	for n, m := range earlier {
+		if !canReadMark(f) || !f.Usable(m.SentAt, m.Status) {
 			continue
 		}
 		_, _, published := m.States(columns)
-		found, err := facts.HasRow(ctx, db, f, facts.And(waiting, f.Filter(), published, isNotRepublished(f, m, isConfirmed)))
+		resent := facts.And(waiting, f.Filter(), published, isNotRepublished(f, m, isConfirmed))
+		// With other values in the same column, the earlier mark calls the application's new rows
+		// published. They are not, if the oldest row that it calls so has the status sent.
+		mayShareSent := m.Status != "" && m.Status == f.Mapping.Status && !slices.Contains(slices.Concat(m.Waiting, m.Failed), sent)
+		if mayShareSent {
+			resent += fmt.Sprintf(" AND (SELECT %s <> %s FROM %s WHERE %s ORDER BY %s LIMIT 1)",
+				f.Status(), literal(sent), f.Target(), facts.And(published, f.Filter()), quoted(f.Mapping.ID))
+		}
+		found, err := facts.HasRow(ctx, db, f, resent)
 		if isTimeout(err) && isConfirmed { // The search reads the backlog, and a long one must not stop a fleet.
 			continue
 		}
 		if found || err != nil {
 			return m, found, err
+		}
+		if mayShareSent {
+			earlier[n].Sent = sent
 		}
 	}
 	return earlier[0], false, nil
