@@ -43,17 +43,19 @@ func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 }
 
 // tableBlockage says why all events wait in ordering mode Table, or returns empty strings. Retries
-// often succeed soon, so they count only once an event is older than the target.
+// often succeed soon, so they count only once the relays report the table as blocked.
 func (s *relayScope) tableBlockage() (reason, message string) {
 	sample, known := s.observation.Newest()
+	verdict, _ := s.publishingVerdict()
 	b, topic := sample.Backlog, s.relay.Spec.EffectiveTopic()
-	if !s.relay.Spec.OrdersTable() || !known || b.Blocked == 0 {
+	isReported := verdict.Cause == problem.TableBlocked // The previous relays may have another mode than the spec.
+	if (!s.relay.Spec.OrdersTable() && !isReported) || !known || b.Blocked == 0 {
 		return "", ""
 	}
 	switch refusing := slices.Concat(s.observation.UnavailableTopics(topic), s.observation.WrongTopics(topic)); {
 	case len(b.BlockedBy) > 0:
 		return conditions.ReasonEventsFailed, fmt.Sprintf("%s the FAILED row %q: replay or discard it", remedies.AllWait, b.BlockedBy[0])
-	case b.OldestUnsentAgeSeconds <= s.policy.TargetBacklogAge.Seconds():
+	case !isReported:
 		return "", ""
 	case len(refusing) > 0:
 		return conditions.ReasonTopicUnavailable, remedies.TableBlockedByTopics(refusing)

@@ -26,7 +26,7 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionUnknown, conditions.ReasonSuspended, "the fleet is suspended")
 	case waitsForTopics(verdict, unavailable):
 		set(metav1.ConditionFalse, conditions.ReasonTopicUnavailable, remedies.HeldBackByTopics(&s.relay.Spec, unavailable))
-	case verdict.IsNotPublishing():
+	case verdict.IsNotPublishing() && verdict.Cause != problem.TableBlocked:
 		reason, message := remedies.NotPublishing(&s.relay.Spec, verdict)
 		if isOutdated {
 			message = problem.Publishing.Row(verdict.Code).Message + ": " + outdatedProblemMessage
@@ -36,7 +36,7 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionFalse, reason, message)
 	case blockage != "":
 		set(metav1.ConditionFalse, blockedReason, blockage)
-	case verdict.Code == problem.OK:
+	case verdict.Code == problem.OK, verdict.Cause == problem.TableBlocked: // A newer sample shows no blocked event.
 		set(metav1.ConditionTrue, conditions.ReasonProgressing, "the relays report no publishing problems")
 	default:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported yet whether events are being published")
@@ -79,10 +79,7 @@ var verdictOrder = []problem.Code{problem.RowsHidden, problem.ShardWithoutOwner,
 func fleetVerdict(o backlog.Observation) report.Publishing {
 	var verdicts []report.Publishing
 	for _, a := range o.Responses {
-		switch verdict := a.Report.Publishing; {
-		case verdict.Cause == problem.TableBlocked: // It is left to tableBlockage, which names the row.
-			verdicts = append(verdicts, report.Publishing{Code: problem.OK})
-		case slices.Contains(verdictOrder, verdict.Code):
+		if verdict := a.Report.Publishing; slices.Contains(verdictOrder, verdict.Code) {
 			verdicts = append(verdicts, verdict)
 		}
 	}
