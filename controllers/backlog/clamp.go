@@ -45,7 +45,7 @@ func clamp(r report.Report) report.Report {
 		r.RefusedCredentials[of] = clampHealth(h)
 	}
 	r.Publishing.Details = ClampDetails(r.Publishing.Details) // The codes need no check, because they are only looked up.
-	r.CollectorDetails = ClampDetails(r.CollectorDetails)
+	r.CollectorDetails, r.MissingIndexes = ClampDetails(r.CollectorDetails), ClampDetails(r.MissingIndexes)
 	r.Rates = clampRates(r.Rates)
 	if r.Busy != nil {
 		r.Busy = &report.Busy{Millis: min(max(0, r.Busy.Millis), maxMillis), Published: clampCount(r.Busy.Published)}

@@ -50,8 +50,8 @@ func (b breaker) hasFailedLately() bool {
 var explainingFindings = map[problem.Code][]problem.Code{
 	problem.ShardWithoutOwner: {problem.ShardsLocked},
 	problem.RowsNotServed: {
-		problem.ShardsLocked, problem.RowsKept, problem.IndexMissing, problem.IndexInvalid, problem.PlanUnsuitable, problem.OldSnapshot,
-		problem.UpdateTriggers,
+		problem.ShardsLocked, problem.RowsKept, problem.IndexMissing, problem.IndexInvalid, problem.IndexDifferent, problem.PlanUnsuitable,
+		problem.OldSnapshot, problem.UpdateTriggers,
 	},
 }
 

@@ -26,10 +26,11 @@ type Tracker struct {
 		sampled          time.Time
 		inDoubt          *int64
 		// arrivals is the number of inserts per minute between the last two samples, or nil if unknown.
-		arrivals   *float64
-		findings   []problem.Code
-		publishing report.Publishing
-		ownership  report.Ownership
+		arrivals       *float64
+		findings       []problem.Code
+		missingIndexes []string
+		publishing     report.Publishing
+		ownership      report.Ownership
 		// partitions is the partition count of the fleet's topic, or 0 if unknown.
 		partitions     int
 		refusingTopics []report.RefusingTopic
@@ -122,7 +123,12 @@ func (t *Tracker) updateState(notice pipeline.Notice) {
 			t.mu.newConnections = &health{n.Cause, time.Now()}
 		}
 	case pipeline.SchemaChecked:
-		t.mu.findings = n.Warnings
+		t.mu.findings, t.mu.missingIndexes = n.Warnings, nil
+		for _, f := range n.Findings {
+			if f.Code.IsAboutNeededIndex() {
+				t.mu.missingIndexes = append(t.mu.missingIndexes, f.Details...)
+			}
+		}
 	}
 }
 
@@ -255,7 +261,7 @@ func (t *Tracker) Report() report.Report {
 	copyOwnershipError(&r)
 	r.State, r.IsSpare = t.state(), t.mu.isSpare
 	r.Backlog = t.backlog()
-	r.Findings, r.Publishing = t.mu.findings, t.mu.publishing
+	r.Findings, r.MissingIndexes, r.Publishing = t.mu.findings, t.mu.missingIndexes, t.mu.publishing
 	r.Partitions = int64(t.mu.partitions)
 	r.Notifications = t.notifications()
 	r.Collector, r.CollectorDetails = t.mu.collector.Code, t.mu.collector.Details

@@ -150,8 +150,13 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 	require.Len(t, tracker.Report().Findings, report.MaxFindings)
 	tracker.Observe(NoticeOfFindings(warnings(problem.IndexMissing, problem.IndexMissing)))
 	require.Equal(t, []problem.Code{problem.IndexMissing}, tracker.Report().Findings)
+	tracker.Observe(NoticeOfFindings([]schema.Finding{
+		{Code: problem.IndexDifferent, Details: []string{"outbox_due"}}, {Code: problem.VirtualKey, Details: []string{"key"}},
+	}))
+	require.Equal(t, []string{"outbox_due"}, tracker.Report().MissingIndexes)
 	tracker.Observe(pipeline.SchemaChecked{})
 	require.Empty(t, tracker.Report().Findings)
+	require.Empty(t, tracker.Report().MissingIndexes)
 }
 
 func TestErrorOfOwnershipSessionIsReportedForDatabaseOrSchema(t *testing.T) {

@@ -314,3 +314,10 @@ var VacuumTruncates = define("VacuumTruncates", Row{
 func (c Code) IsAboutNeededIndex() bool {
 	return c == IndexMissing || c == IndexInvalid || c == IndexDifferent
 }
+
+// IndexOutdated is no warning, because relays with the previous settings may still need the index.
+var IndexOutdated = define("IndexOutdated", Row{
+	Dependency: Schema, Severity: Info,
+	Meaning: "Some of the relays' indexes were [built for another key or ordering mode](../guides/tables.md#change-the-key), " +
+		"and their replacements exist. The finding has the statements that drop them after the rollout.",
+})

@@ -78,6 +78,8 @@ type Report struct {
 	Limits []string `json:"limits,omitempty"`
 	// Findings has at most MaxFindings warnings of the latest schema check.
 	Findings []problem.Code `json:"findings,omitempty"`
+	// MissingIndexes has the default names of the indexes that the latest schema check has not found.
+	MissingIndexes []string `json:"missingIndexes,omitempty"`
 	// Notifications is the state of LISTEN/NOTIFY: OK, NotHeard or NotAnnounced. It is empty if
 	// notifications are not configured, or their state is not known yet.
 	Notifications problem.Code `json:"notifications,omitempty"`

@@ -235,27 +235,14 @@ func (p *planner) noteRows(ctx context.Context, choice string) error {
 	return err
 }
 
-// noteOutdatedIndexes says how to drop the indexes of a previous key. Apply leaves that to the
-// user, because relays with the previous settings may still be running.
+// noteOutdatedIndexes says how to drop the indexes of a previous key. It is a note, so that the log
+// of a Job has it too.
 func (p *planner) noteOutdatedIndexes(ctx context.Context) error {
-	var drops []string
-	for _, wanted := range p.facts.StoreSQL().Indexes(p.facts.Layout) {
-		outdated, err := facts.FindOutdatedIndexes(ctx, p.db, p.facts, wanted)
-		if err != nil {
-			return err
-		}
-		for _, name := range outdated {
-			drops = append(drops, ddl.DropIndex(p.facts, name))
-		}
+	outdated, err := rules.OutdatedIndexes(ctx, p.db, p.facts)
+	for _, f := range outdated {
+		p.note(f.Message + "; " + f.Advice + ": " + strings.Join(f.Statements, " "))
 	}
-	if len(drops) > 0 {
-		if p.facts.Relation.Partitioned { // Such an index cannot be dropped concurrently, and writers queue behind the wait.
-			drops = slices.Insert(drops, 0, "SET lock_timeout = '1s';")
-		}
-		p.note("some indexes were built for another key or ordering mode, and slow inserts down; " +
-			"once all relays have the new settings, run these statements one at a time: " + strings.Join(drops, " "))
-	}
-	return nil
+	return err
 }
 
 // planAuditColumn adds the column discarded_row to an audit table that lacks it. No rule reports

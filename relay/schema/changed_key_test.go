@@ -46,6 +46,9 @@ func requireIndexesReplaced(t *testing.T, d database.Database, use schema.Use, c
 	built, again := applyIndexes(t, d, use)
 	require.Zero(t, built)
 	require.Equal(t, drops, again)
+	noted := find(checkAll(t, ownerChecker(t, d, use)), problem.IndexOutdated)
+	require.Equal(t, schema.Info, noted.Severity)
+	require.Equal(t, drops, noted.Statements)
 	for _, drop := range drops {
 		database.Exec(t, d.Owner, drop)
 	}

@@ -294,6 +294,9 @@ func checkConstraintsAndIndexes(ctx context.Context, r *run) {
 	}
 	r.read(ctx, facts.CompareIndexes)
 	r.ask(ctx, rules.Indexes)
+	if r.facts.Caller.IsUser() && len(r.facts.MissingIndexes) == 0 { // Until then, the old ones are the evidence of I16.
+		r.ask(ctx, rules.OutdatedIndexes)
+	}
 	if inRows {
 		r.ask(ctx, rules.KeyLength)
 	}

@@ -32,7 +32,7 @@ func Indexes(ctx context.Context, db *facts.Session, f facts.Facts) (found []Fin
 }
 
 func indexFinding(f facts.Facts, wanted sqlstore.Index, outdated, statements []string) Finding {
-	found := Finding{Severity: Warning, Statements: statements, additive: true}
+	found := Finding{Severity: Warning, Details: []string{wanted.Name}, Statements: statements, additive: true}
 	existing := f.IndexByDefaultName(wanted.Name)
 	switch name := quoted(existing.Name); {
 	case len(outdated) > 0:
@@ -57,6 +57,32 @@ func indexFinding(f facts.Facts, wanted sqlstore.Index, outdated, statements []s
 		found.additive = len(f.Planned) > 0 || f.IsUnnumbered() // Unless the mapping has changed, the difference may be deliberate.
 	}
 	return found
+}
+
+// OutdatedIndexes notes the indexes of another key or ordering mode. Dropping them is left to the
+// user, because relays with the previous settings may still be running.
+func OutdatedIndexes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+	var drops []string
+	for _, wanted := range f.StoreSQL().Indexes(f.Layout) {
+		outdated, err := facts.FindOutdatedIndexes(ctx, db, f, wanted)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range outdated {
+			drops = append(drops, ddl.DropIndex(f, name))
+		}
+	}
+	if len(drops) == 0 {
+		return nil, nil
+	}
+	if f.Relation.Partitioned { // Such an index cannot be dropped concurrently, and writers queue behind the wait.
+		drops = slices.Insert(drops, 0, "SET lock_timeout = '1s';")
+	}
+	return []Finding{{
+		Code: problem.IndexOutdated, Severity: Info, Statements: drops,
+		Message: "some indexes were built for another key or ordering mode, and slow inserts down",
+		Advice:  "once all relays have the new settings, run these statements one at a time",
+	}}, nil
 }
 
 // KeyLength warns of indexes on the unhashed event key, which make inserts of long keys fail. The
