@@ -54,6 +54,17 @@ func TestHeadlineNamesTheCause(t *testing.T) {
 	}
 }
 
+func TestAdviceNamesMissingRelaysAndIndexesFirst(t *testing.T) {
+	behind := []string{"BacklogWithinTarget", "False", "BacklogOverTarget"}
+	short := fleetWith(behind...)
+	plugintest.SetCondition(short, "Available", "True", "RelaysMissing", "only 1 of 2 relays are ready: exceeded quota")
+	assert.Regexp(t, "^First .* exceeded quota", fleet.Summarize(short, time.Now()).Next)
+	for _, symptom := range [][]string{nil, behind, {"DatabaseReachable", "False", "DatabaseFailed"}} {
+		summary := fleet.Summarize(fleetWith(append(symptom, "SchemaValid", "True", "IndexesMissing")...), time.Now())
+		assert.Regexp(t, "indexes.*schema check", summary.Next, symptom)
+	}
+}
+
 func TestOldSampleIsNotShownAsCurrent(t *testing.T) {
 	outdated := fleetWith()
 	outdated.Status.Backlog.SampledAt.Time = time.Now().Add(-time.Hour)

@@ -146,6 +146,11 @@ var Catalog = []Condition{
 		Summary: "Available is True when a relay is ready to publish.",
 		Reasons: []Reason{
 			{ReasonRelaysRunning, "True", "At least one relay is ready.", ""},
+			{
+				ReasonRelaysMissing, "True",
+				"Warning: fewer relays have been ready than the operator wants for five minutes, or the cluster refuses their pods.",
+				"Remove the obstacle in the message, such as a quota or full nodes.",
+			},
 			{ReasonSuspended, "True", "`spec.suspend` is true.", ""},
 			{
 				ReasonRelaysNotReady, "False",
@@ -196,7 +201,11 @@ var Catalog = []Condition{
 				"The database or the broker rejected a change.",
 				"Follow the advice in the message, and read the Job's log.",
 			},
-			{ReasonPodPending, "False", "The Job's pod is not starting.", "Check the pod's events for image, node or volume problems."},
+			{
+				ReasonPodPending, "False",
+				"The Job's pod is not starting. The fleet is Stalled after ten minutes without a node, or 90 s after the pod has got one.",
+				"Check the pod's events for image, node or volume problems.",
+			},
 			{ReasonPodsRefused, "False", "The cluster refuses to create the Job's pod.", "See [Ready](#ready)."},
 			{ReasonSuspended, "Unknown", "`spec.suspend` is true, so no Job starts.", ""},
 		},
@@ -226,6 +235,17 @@ var Catalog = []Condition{
 				ReasonValid, "True",
 				"The table can serve as an outbox.",
 				"If there are warnings, `relayfleet schema check` prints the fixes, and `relayfleet schema apply` adds what is missing.",
+			},
+			{
+				ReasonIndexesMissing, "True",
+				"Warning: an index that relays need is missing, invalid or different, so a large backlog can make their statements time out.",
+				"Build the indexes with `relayfleet schema apply`, or with the SQL that `relayfleet schema check` prints. " +
+					"The warning clears within about five minutes.",
+			},
+			{
+				ReasonMarkUnconfirmed, "True",
+				"Warning: the mapping tells published rows by another mark than the table's indexes do, so new events may count as published.",
+				"Correct `spec.mapping`, or [confirm the change](../guides/tables.md#change-what-marks-a-row-as-published).",
 			},
 			{ReasonNotReported, "Unknown", "No relay has checked the table yet.", "See [DatabaseReachable](#databasereachable)."},
 		}, reasonsOf(append(problem.Schema.Rows(), problem.Unknown))...),
@@ -337,7 +357,7 @@ var Catalog = []Condition{
 			},
 			{
 				ReasonBlockedByRetries, "False",
-				"With `ordering.mode: Table`, all events wait behind a retry, and the oldest is older than the backlog's target.",
+				"With `ordering.mode: Table`, all events wait behind a retry, and the oldest is at least 30 s old.",
 				"[Find the event in the logs](../operations/troubleshooting.md#3-if-the-list-is-empty-look-for-a-retry).",
 			},
 			{

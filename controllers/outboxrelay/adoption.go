@@ -23,9 +23,9 @@ import (
 // 30 s until a relay takes over a free table, and the polls around them.
 const handoverWindow = 90 * time.Second
 
-// findAdoptedRelays looks for two kinds of pods with this fleet's labels: those left by an earlier
-// OutboxRelay of the same name, and those that run outside the fleet's Deployment.
-func (r *reconciler) findAdoptedRelays(ctx context.Context, s *relayScope) error {
+// examinePods looks for three kinds of pods with this fleet's labels: those left by an earlier
+// OutboxRelay of the same name, those that run outside its Deployment, and those without a node.
+func (r *reconciler) examinePods(ctx context.Context, s *relayScope) error {
 	var list corev1.PodList
 	err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace),
 		client.MatchingLabels(resources.Selector(s.relay)), client.UnsafeDisableDeepCopy)
@@ -39,6 +39,9 @@ func (r *reconciler) findAdoptedRelays(ctx context.Context, s *relayScope) error
 			s.unmanagedPod = max(s.unmanagedPod, pod.Name) // max keeps the message stable, whatever the order of the list.
 		case !resources.IsCreatedFor(s.relay, pod.Labels) && pod.DeletionTimestamp == nil:
 			s.hasAdoptedRelays, s.state.adoptedRelaysSeen = true, s.now
+		default:
+			_, obstacle := scheduling(pod)
+			s.unscheduledPod = max(s.unscheduledPod, obstacle)
 		}
 	}
 	return nil

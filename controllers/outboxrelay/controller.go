@@ -83,6 +83,10 @@ type relayScope struct {
 	// deployment is nil until it exists. refused is set if the API server rejects its update.
 	deployment *appsv1.Deployment
 	refused    bool
+	// foundSize is the Deployment's size at the start of the reconcile.
+	foundSize deploymentSize
+	// unscheduledPod says why a relay pod has no node, or is empty.
+	unscheduledPod string
 	// hasAdoptedRelays: the Deployment runs relays of an earlier resource of this name.
 	hasAdoptedRelays bool
 	// unmanagedPod names a relay pod that the resource's Deployment does not control.
@@ -131,7 +135,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.loadState,
 		r.keepImplicitDefaults,
 		r.selectReports,
-		r.findAdoptedRelays,
+		r.examinePods,
 		r.adoptChildren,
 		r.updateCommonMetadata,
 		r.checkFleetLimit,
@@ -163,6 +167,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	r.reportUpgrade(ctx, s)
 	r.recordClusterMoves(s)
+	r.recordSizeReset(s)
 	if err := r.writeStatus(ctx, s); err != nil {
 		return reconcile.Result{Priority: new(0)}, errors.Join(s.problem, err)
 	}
@@ -221,6 +226,7 @@ func (r *reconciler) loadState(ctx context.Context, s *relayScope) error {
 		s.state.restore(s.relay, s.deployment)
 	}
 	s.state.follow(s.deployment)
+	s.foundSize = s.size()
 	if s.state.specGeneration != s.relay.Generation {
 		s.state.specGeneration, s.state.specChangedAt = s.relay.Generation, s.now
 		s.state.provisionFailure = nil

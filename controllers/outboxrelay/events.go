@@ -37,6 +37,10 @@ func (r *reconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1a
 			r.events.Eventf(relay, nil, corev1.EventTypeNormal, now.Reason, "Check", "%s: %s", info.Name, now.Message)
 		}
 	}
+	if areRelaysMissing(&after) && !areRelaysMissing(&before) { // Available has no other events, because it is False at every start.
+		message := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionAvailable).Message
+		r.events.Eventf(relay, nil, corev1.EventTypeWarning, conditions.ReasonRelaysMissing, "Check", "%s", message)
+	}
 	// The loop above may have recorded the same reason.
 	stalled := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionStalled)
 	previous := valueOf(meta.FindStatusCondition(before.Conditions, v1alpha1.ConditionStalled))

@@ -150,6 +150,8 @@ const (
 	shortestProvisionDelay, longestProvisionDelay = 10 * time.Second, 90 * time.Second
 	// podStartTimeout is the usual time to schedule a pod and pull its image.
 	podStartTimeout = 30 * time.Second
+	// schedulingTimeout is the progress deadline of a Deployment, and so what a relay's pod gets.
+	schedulingTimeout = 10 * time.Minute
 	// repairDelay is the minimum time between a successful Job and its next run. It gives the relays
 	// time to notice what a Job has made.
 	repairDelay = time.Minute
@@ -276,12 +278,21 @@ func provisionExit(job *batchv1.Job, pods []corev1.Pod) *corev1.ContainerStateTe
 }
 
 // followProvisionPod records a failure if the pod stays Pending, because the Job itself would wait
-// forever.
+// forever. The wait for a node has its own limit, because an autoscaler may be adding one.
 func (s *relayScope) followProvisionPod(pod *corev1.Pod) {
+	since, obstacle := scheduling(pod)
+	limit := podStartTimeout + misconfiguredGracePeriod
+	if since.IsZero() {
+		since, limit = pod.CreationTimestamp, schedulingTimeout
+	}
+	waited, recovery := s.now.Sub(since.Time), problem.Outage
+	if waited >= limit {
+		recovery = problem.NeedsUser
+	}
 	switch last := valueOf(s.state.provisionFailure).reason; {
-	case pod.Status.Phase == corev1.PodPending && s.now.Sub(pod.CreationTimestamp.Time) > podStartTimeout:
-		message := fmt.Sprintf("pod %q does not start: see its events", pod.Name)
-		s.recordProvisionFailure(conditions.ReasonPodPending, message, problem.Misconfigured)
+	case pod.Status.Phase == corev1.PodPending && waited > podStartTimeout:
+		message := cmp.Or(obstacle, fmt.Sprintf("pod %q does not start: see its events", pod.Name))
+		s.recordProvisionFailure(conditions.ReasonPodPending, message, recovery)
 	case last == conditions.ReasonPodPending || last == conditions.ReasonPodsRefused:
 		s.state.provisionFailure = nil
 	}

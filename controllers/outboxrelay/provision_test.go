@@ -21,6 +21,13 @@ func TestProvisionPodThatDoesNotStartSetsStalled(t *testing.T) {
 		s.followProvisionPod(pod)
 		return errors.As(s.provisionProblem(), new(*reconciling.StalledError))
 	}
+	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "0/3 nodes are available"}}
+	require.False(t, isStalledAfter(35*time.Second, corev1.PodPending))
+	require.False(t, isStalledAfter(9*time.Minute, corev1.PodPending), "an autoscaler may add a node")
+	require.True(t, isStalledAfter(time.Minute, corev1.PodPending))
+	require.ErrorContains(t, s.provisionProblem(), "0/3 nodes are available")
+
+	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(s.now)}}
 	require.False(t, isStalledAfter(35*time.Second, corev1.PodPending))
 	require.True(t, isStalledAfter(time.Minute, corev1.PodPending))
 	require.False(t, isStalledAfter(time.Hour, corev1.PodRunning), "an index can take hours")

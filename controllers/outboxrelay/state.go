@@ -41,6 +41,12 @@ type relayState struct {
 	// Later ones only changed the size. deploymentUID says which Deployment that is.
 	templateGeneration int64
 	deploymentUID      types.UID
+	// size is the Deployment's size as the operator has last left it, and resetReportedAt the time of
+	// the last event about another one.
+	size            deploymentSize
+	resetReportedAt time.Time
+	// shortOfRelaysSince is when fewer relays became ready than are wanted, or zero.
+	shortOfRelaysSince time.Time
 	// annotations are those last applied to the Deployment.
 	annotations map[string]string
 	lease       lease.Peaks
@@ -82,7 +88,7 @@ func (s *relayState) restore(relay *v1alpha1.OutboxRelay, deployment *appsv1.Dep
 // the operator or a replacement. It has to assume that the last change affected the pod template.
 func (s *relayState) follow(deployment *appsv1.Deployment) {
 	if deployment != nil && deployment.UID != s.deploymentUID {
-		s.deploymentUID, s.templateGeneration = deployment.UID, deployment.Generation
+		s.deploymentUID, s.templateGeneration, s.size = deployment.UID, deployment.Generation, deploymentSize{}
 	}
 }
 

@@ -79,6 +79,7 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 		s.setStalled,
 		s.setReconciling,
 		s.setReady,
+		s.blameMissingIndexes,
 		putReadyFirst,
 		s.setSummary,
 	} {

@@ -1,7 +1,9 @@
 package outboxrelay
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -165,8 +167,44 @@ func newConnectionsMessage(spec *v1alpha1.OutboxRelaySpec, refused fleetHealth) 
 }
 
 func (s *relayScope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {
-	message := "table " + remedies.TableName(&s.relay.Spec) + " can serve as an outbox" + remedies.WarningsNote(s.observation.Findings())
-	s.setHealth(status, v1alpha1.ConditionSchemaValid, s.schemaHealthWithAdvice(), problem.Schema, conditions.ReasonValid, message)
+	reason, message := conditions.ReasonValid, "table "+remedies.TableName(&s.relay.Spec)+" can serve as an outbox"
+	findings := s.observation.Findings()
+	switch lack := s.missingIndexes(); {
+	case slices.Contains(findings, problem.MarkChanged):
+		reason = conditions.ReasonMarkUnconfirmed
+	case lack != "":
+		reason, message = conditions.ReasonIndexesMissing, message+", but "+lack
+	}
+	message += remedies.WarningsNote(findings)
+	if pod := s.observation.CurrentPod; reason != conditions.ReasonValid && pod != "" {
+		message += ": " + resources.ExecCommand(s.relay.Namespace, pod, "schema check")
+	}
+	s.setHealth(status, v1alpha1.ConditionSchemaValid, s.schemaHealthWithAdvice(), problem.Schema, reason, message)
+}
+
+// missingIndexes says which needed indexes the relays lack, or returns "". Earlier relays report
+// no names.
+func (s *relayScope) missingIndexes() string {
+	if !slices.ContainsFunc(s.observation.Findings(), problem.Code.IsAboutNeededIndex) {
+		return ""
+	}
+	var names []string
+	for _, answer := range s.observation.CurrentOrPublishing().Responses {
+		names = append(names, answer.Report.MissingIndexes...)
+	}
+	slices.Sort(names)
+	return "the relays lack indexes that they need (" + cmp.Or(strings.Join(slices.Compact(names), ", "), "see their log") + ")"
+}
+
+// blameMissingIndexes names them wherever the status says that statements fail, because a timeout
+// looks like any other refusal.
+func (s *relayScope) blameMissingIndexes(status *v1alpha1.OutboxRelayStatus) {
+	lack := s.missingIndexes()
+	for i, c := range status.Conditions {
+		if c.Reason == string(problem.DatabaseFailed) && c.Type != v1alpha1.ConditionProvisioned && lack != "" {
+			status.Conditions[i].Message += "; statements may time out because " + lack + ": relayfleet schema check prints the fix"
+		}
+	}
 }
 
 func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {

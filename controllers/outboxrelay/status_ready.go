@@ -58,7 +58,9 @@ func (s *relayScope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionAvailable, value, reason, message)
 	}
 	ready := s.deployment != nil && s.deployment.Status.ReadyReplicas > 0
-	switch {
+	switch missing := s.missingRelays(status); {
+	case missing != "":
+		set(metav1.ConditionTrue, conditions.ReasonRelaysMissing, missing)
 	case ready:
 		set(metav1.ConditionTrue, conditions.ReasonRelaysRunning, "at least one relay is ready")
 	case s.unmanagedPod != "":

@@ -157,6 +157,7 @@ func TestTableOrderSaysThatAllEventsWait(t *testing.T) {
 			change(r)
 		})
 		s.relay.Spec.Ordering = v1alpha1.Ordering{Mode: v1alpha1.OrderingTable, OnFailed: onFailed}
+		s.policy.TargetBacklogAge = 15 * time.Minute // The relays decide, whatever the target.
 		status := s.status(v1alpha1.OutboxRelayStatus{})
 		return status, conditions.Problems(&s.relay.Spec, &status)
 	}
@@ -188,10 +189,30 @@ func TestTableOrderSaysThatAllEventsWait(t *testing.T) {
 		}
 	}
 
-	status, _ := statusOf("", blocked(0, 5))
-	require.Equal(t, "Publishing RelaysRunning", headlineOf(status), "a retry within the target")
+	status, _ := statusOf("", func(r *report.Report) {
+		retried(0)(r)
+		r.Publishing = report.Publishing{Code: problem.OK}
+	})
+	require.Equal(t, "Publishing RelaysRunning", headlineOf(status), "a retry that the relays do not report yet")
 	_, problems := statusOf("", blocked(1, 0))
 	require.Contains(t, problems[0].Message, "block all later events")
 	_, problems = statusOf("Skip", blocked(1, 0))
 	require.NotContains(t, problems[0].Message, "block")
+}
+
+func TestMissingIndexIsAWarningAndExplainsFailedStatements(t *testing.T) {
+	t.Parallel()
+	statusOf := func(finding, database problem.Code) v1alpha1.OutboxRelayStatus {
+		return runningScope(func(r *report.Report) {
+			r.Findings, r.MissingIndexes, r.Database.Code = []problem.Code{finding}, []string{"outbox_shards"}, database
+		}).status(v1alpha1.OutboxRelayStatus{})
+	}
+	require.Equal(t, "Publishing RelaysRunning", headlineOf(statusOf(problem.OldSnapshot, problem.OK)))
+	require.Equal(t, "Warning MarkUnconfirmed", headlineOf(statusOf(problem.MarkChanged, problem.OK)))
+	for _, finding := range []problem.Code{problem.IndexMissing, problem.IndexInvalid, problem.IndexDifferent} {
+		require.Equal(t, "Warning IndexesMissing", headlineOf(statusOf(finding, problem.OK)))
+		failing := statusOf(finding, problem.DatabaseFailed)
+		require.Contains(t, meta.FindStatusCondition(failing.Conditions, v1alpha1.ConditionDatabaseReachable).Message, "(outbox_shards)")
+		require.True(t, meta.IsStatusConditionTrue(failing.Conditions, v1alpha1.ConditionReady))
+	}
 }

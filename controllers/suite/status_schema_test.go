@@ -19,11 +19,13 @@ func TestSchemaValidListsWarnings(t *testing.T) {
 	f.create(o)
 	f.pod(o, func(r *report.Report) {
 		r.Findings = []problem.Code{problem.IndexMissing, "<b>", problem.RowsWithoutLease}
+		r.MissingIndexes = []string{"outbox_shards", "<b>"}
 	})
 	f.startOperator()
 	f.markDeployed(1)
-	c := f.waitFor(v1alpha1.ConditionSchemaValid, metav1.ConditionTrue, conditions.ReasonValid)
-	require.Equal(t, `table "public.outbox" can serve as an outbox; warnings: some claimed rows have no lease, so no relay picks them up (RowsWithoutLease), `+
-		`an index is missing, perhaps dropped by an ORM whose model does not declare it (IndexMissing); relayfleet schema check prints the fix`, c.Message)
+	c := f.waitFor(v1alpha1.ConditionSchemaValid, metav1.ConditionTrue, conditions.ReasonIndexesMissing)
+	require.Contains(t, c.Message, `table "public.outbox" can serve as an outbox, but the relays lack indexes that they need (outbox_shards); `+
+		`warnings: some claimed rows have no lease, so no relay picks them up (RowsWithoutLease), `+
+		`an index is missing, perhaps dropped by an ORM whose model does not declare it (IndexMissing); relayfleet schema check prints the fix`)
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 }

@@ -44,7 +44,8 @@ func (u *user) publish(payload, command string) (log string) {
 
 // requireTwoMappingsWork takes a table that has the indexes of both marks, and the later settings.
 func requireTwoMappingsWork(u *user) {
-	u.run(apply)
+	applied, _ := u.run(apply)
+	require.NotContains(u.t, applied, "DROP INDEX", "the indexes of the earlier mark are evidence")
 	require.NotContains(u.t, u.publish("later", drain), "mark")
 	u.run(republishAll)
 	u.run(apply)

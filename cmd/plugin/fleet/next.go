@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -38,6 +39,10 @@ func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 		return topicStep(relay)
 	case conditions.ReasonBacklogOverTarget, conditions.ReasonTooManyRows:
 		return catchUpStep(relay)
+	case string(problem.DatabaseFailed):
+		if hasReason(relay, v1alpha1.ConditionSchemaValid, conditions.ReasonIndexesMissing) {
+			return indexStep(relay)
+		}
 	case conditions.ReasonTableNotSampled, problem.Unknown.Reason:
 		return "Read the relays' errors with " + command("logs", relay, "") + "."
 	}
@@ -51,12 +56,20 @@ func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 	return action
 }
 
+func hasReason(relay *v1alpha1.OutboxRelay, condition, reason string) bool {
+	c := meta.FindStatusCondition(relay.Status.Conditions, condition)
+	return c != nil && c.Reason == reason
+}
+
+func indexStep(relay *v1alpha1.OutboxRelay) string {
+	return "First build the missing indexes. This prints the fix: " + cmp.Or(schemaCommand(relay), "`relayfleet schema check`") + "."
+}
+
 func topicStep(relay *v1alpha1.OutboxRelay) string {
 	step := fmt.Sprintf("Create, allow or repair the topic. "+
 		"If the topic's name is a mistake, set spec.topicFrom, or correct the application and mark the waiting events as FAILED with %s. "+
 		"You can then list and discard these events.", command("failed mark", relay, " --for-topic TOPIC --reason TEXT"))
-	c := meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionFailedEvents)
-	if c != nil && c.Reason == conditions.ReasonNotRecorded {
+	if hasReason(relay, v1alpha1.ConditionFailedEvents, conditions.ReasonNotRecorded) {
 		step += " This table has no FAILED status, so set mapping.statuses.failed first."
 	}
 	return step
@@ -74,10 +87,7 @@ func operatorStep(relay *v1alpha1.OutboxRelay) string {
 // command depends on the reason and on the condition that reports it, such as SchemaValid. Ready
 // and Stalled are ignored, because they only repeat the reasons of other conditions.
 func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
-	foundBy := func(condition string) bool {
-		c := meta.FindStatusCondition(relay.Status.Conditions, condition)
-		return c != nil && c.Reason == reason
-	}
+	foundBy := func(condition string) bool { return hasReason(relay, condition, reason) }
 	offersSuggestion := func(condition string) bool {
 		return foundBy(condition) && remedies.OffersSuggestion(meta.FindStatusCondition(relay.Status.Conditions, condition).Message)
 	}
@@ -132,8 +142,13 @@ func catchUpStep(relay *v1alpha1.OutboxRelay) string {
 		limit = status.LimitedBy
 	}
 	switch {
+	case hasReason(relay, v1alpha1.ConditionSchemaValid, conditions.ReasonIndexesMissing):
+		return indexStep(relay)
 	case relay.Spec.OrdersTable():
 		return "More relays would not help, because " + scaling.OneRelayWorks + ". Raise batchSize, or use mode Key."
+	case hasReason(relay, v1alpha1.ConditionAvailable, conditions.ReasonRelaysMissing):
+		return "First make room for the missing relays, because " +
+			meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionAvailable).Message + "."
 	case relay.Spec.Scaling.Mode == v1alpha1.ScalingManual:
 		return "A fleet in mode Manual does not grow by itself. Add relays with " + command("scale", relay, " --replicas N") + "."
 	case limit == string(scaling.LimitMax):

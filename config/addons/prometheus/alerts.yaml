@@ -186,6 +186,22 @@ spec:
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: no relay is ready, or the configuration needs a fix'
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetnotready
+    - alert: RelayfleetRelaysMissing
+      # A rollout, a failed dependency and a fleet without any ready relay have their own alerts.
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          relayfleet_fleet_desired_relays - (relayfleet_fleet_ready_relays > 0)
+          unless (relayfleet_fleet_reconciling == 1 or relayfleet_fleet_ready == 0 or relayfleet_fleet_database_reachable == 0
+            or relayfleet_fleet_broker_reachable == 0 or relayfleet_fleet_schema_registry_reachable == 0),
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) > 0
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: {{ $value }} of the desired relays are not ready'
+        description: The other relays keep publishing. The condition Available has the cause.
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetrelaysmissing
     - alert: RelayfleetChangeStuck
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(

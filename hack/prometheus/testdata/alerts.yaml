@@ -138,6 +138,23 @@
   quiet: |
     relayfleet_fleet_ready{namespace="shop", name="orders"} _x9 0x9 1x100
 
+- alert: RelayfleetRelaysMissing
+  series: |
+    relayfleet_fleet_desired_relays{namespace="shop", name="orders"} 1x9 2x100
+    relayfleet_fleet_ready_relays{namespace="shop", name="orders"} 1x110
+  fires: 15
+  for: {namespace: shop, name: orders}
+  # A node that comes in time, a rollout, a suspension, and relays that wait for a dependency.
+  quiet: |
+    relayfleet_fleet_desired_relays{namespace="shop", name="orders"} 1x9 2x100
+    relayfleet_fleet_ready_relays{namespace="shop", name="orders"} 1x13 2x96
+    relayfleet_fleet_desired_relays{namespace="shop", name="letters"} 2x19 0x90
+    relayfleet_fleet_ready_relays{namespace="shop", name="letters"} 1x19 0x90
+    relayfleet_fleet_reconciling{namespace="shop", name="letters"} 1x19 0x90
+    relayfleet_fleet_desired_relays{namespace="shop", name="bills"} 2x110
+    relayfleet_fleet_ready_relays{namespace="shop", name="bills"} 1x7 2x100
+    relayfleet_fleet_broker_reachable{namespace="shop", name="bills"} 0x3 1x100
+
 - alert: RelayfleetChangeStuck
   series: |
     relayfleet_fleet_reconciling{namespace="shop", name="orders"} 0x9 1x100
