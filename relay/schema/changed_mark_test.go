@@ -156,25 +156,33 @@ func TestIndexesOfAnOldPollerAreNoEvidence(t *testing.T) {
 	require.NoError(t, schema.Blocks(report.Findings))
 }
 
-func TestCorrectedStatusOfWaitingRowsStopsAndLosesNothing(t *testing.T) {
+func TestCorrectedStatusOfWaitingRowsLosesNothing(t *testing.T) {
 	t.Parallel()
 	d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: strings.Repeat("long", 15)})
 	table := d.Table.SQL()
 	database.Exec(t, d.Owner, "CREATE TABLE "+table+" ("+contentColumns+", status text NOT NULL);"+
-		"INSERT INTO "+table+" (status) VALUES ('SENT'), ('NEW'), ('FAILED'), ('HOLD')")
+		"INSERT INTO "+table+" (status) VALUES ('HOLD'), ('SENT'), ('NEW'), ('FAILED')")
 	d.Mapping = settings.PresetRelayfleet.Mapping()
 	d.Mapping.Ready = "NWE"
 	apply(t, ownerChecker(t, d, schema.Use{}), false, "")
 	d.Mapping.Ready, d.Mapping.Failed = "NEW", "DEAD"
 	require.NoError(t, ownerChecker(t, d, schema.Use{}).Check(t.Context()))
 	confirmMark(t, d, schema.Use{}, `from ready "NWE", failed "FAILED" to ready "NEW", failed "DEAD"`)
-	require.Equal(t, "SENT NEW DEAD HOLD", database.Query[string](t, d.Owner, "SELECT string_agg(status, ' ' ORDER BY id) FROM "+table))
+	statuses := "SELECT string_agg(status, ' ' ORDER BY id) FROM " + table
+	require.Equal(t, "HOLD SENT NEW DEAD", database.Query[string](t, d.Owner, statuses))
+
+	database.Exec(t, d.Owner, "INSERT INTO "+table+" (status) VALUES ('OPEN')")
+	d.Mapping.Ready, d.Mapping.Sent = "OPEN", "DONE"
+	requireCode(t, ownerChecker(t, d, schema.Use{}).Check(t.Context()), problem.MarkChanged)
+	confirmMark(t, d, schema.Use{}, `from ready "NEW" to ready "OPEN"`)
+	require.Equal(t, "HOLD SENT OPEN DEAD OPEN", database.Query[string](t, d.Owner, statuses))
 }
 
 func TestChangeOfTheMarkCoversRowsOutsideTheFilterAndSparesTheUsersIndexes(t *testing.T) {
 	t.Parallel()
 	d := database.NewEmpty(t, publicOutbox)
-	database.Exec(t, d.Owner, `CREATE TABLE outbox (`+contentColumns+`, sent_at timestamptz);
+	database.Exec(t, d.Owner, `CREATE TABLE outbox (`+contentColumns+`, sent_at timestamptz, created_at timestamptz);
+		CREATE INDEX outbox_not_sent ON outbox (created_at) WHERE sent_at IS NULL;
 		CREATE UNIQUE INDEX outbox_due ON outbox (event_id, key) WHERE sent_at IS NULL;
 		CREATE INDEX outbox_sent ON outbox (key) WHERE sent_at IS NOT NULL;
 		INSERT INTO outbox (lane, sent_at) VALUES ('b', now())`)
@@ -183,6 +191,6 @@ func TestChangeOfTheMarkCoversRowsOutsideTheFilterAndSparesTheUsersIndexes(t *te
 	d.Mapping.SentAt, d.Mapping.Filter = "done_at", settings.Filter{Column: "lane", Values: []string{"a"}}
 	confirmMark(t, d, byShard, "done_at")
 	require.True(t, database.Query[bool](t, d.Owner, "SELECT done_at = sent_at FROM outbox"))
-	require.Equal(t, "outbox_due outbox_sent", database.Query[string](t, d.Owner,
+	require.Equal(t, "outbox_due outbox_not_sent outbox_sent", database.Query[string](t, d.Owner,
 		"SELECT string_agg(indexname, ' ' ORDER BY indexname) FROM pg_indexes WHERE tablename = 'outbox' AND indexdef ~ 'sent_at'"))
 }

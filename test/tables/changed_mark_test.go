@@ -57,7 +57,7 @@ func requireChangeBackNeedsConfirming(u *user) {
 	published := u.records()
 	u.configure(markedBySentAt)
 	for _, command := range append([]string{drain}, waysToApply...) {
-		require.Regexp(u.t, `from sentAt \\?"done_at\\?" to sentAt \\?"sent_at\\?", so relays would publish rows again`, u.refused(command))
+		require.Regexp(u.t, `from sentAt \\?"done_at\\?" to sentAt \\?"sent_at\\?", so relays could publish rows again`, u.refused(command))
 	}
 	require.True(u.t, u.runSQLOfChangedMark())
 	u.run(apply)

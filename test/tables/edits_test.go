@@ -64,7 +64,7 @@ func (m manifest) lines() string {
 // reads the question confirms no other.
 func (m manifest) fitsTheApplication() bool {
 	if m.inRows {
-		return m.ready == "OPEN" && m.status != ""
+		return m.ready == "OPEN" && m.status != "" && m.failed != "DONE"
 	}
 	return m.sentAt != "touched_at" && m.failedAt != "touched_at"
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // Mark is the part of a mapping that tells published rows from waiting and FAILED ones. Claims by
@@ -18,9 +19,6 @@ type Mark struct {
 	Status           string
 	// Waiting holds the statuses ready and inProgress, in that order.
 	Waiting, Failed []string
-	// Sent is the status of published rows, which indexes do not show. While it is empty, any other
-	// status counts as published.
-	Sent string
 }
 
 // Mark returns the mark of the settings.
@@ -44,18 +42,20 @@ func (m Mark) Allows(own Mark) bool {
 	return hasSameColumns && slices.Equal(m.Waiting, own.Waiting) && keepsFailed
 }
 
+// HasUnpublished says whether the mark has that status for waiting or FAILED rows.
+func (m Mark) HasUnpublished(status string) bool {
+	return slices.Contains(m.Waiting, status) || slices.Contains(m.Failed, status)
+}
+
 // States returns the SQL conditions for the rows that the mark calls waiting, FAILED and published.
+// Indexes do not show the status of published rows, so any other status counts as that.
 func (m Mark) States(columns outbox.Columns) (waiting, failed, published string) {
 	if m.Status == "" {
 		unsent := columns.IsUnset(m.SentAt)
 		return And(columns.IsUnset(m.FailedAt), unsent), And(columns.IsSet(m.FailedAt), unsent), columns.IsSet(m.SentAt)
 	}
 	isAnyOf := func(values []string) string { return columns.Comparable(m.Status) + outbox.IsAnyOf(values) }
-	published = "NOT " + isAnyOf(slices.Concat(m.Waiting, m.Failed))
-	if m.Sent != "" {
-		published = isAnyOf([]string{m.Sent})
-	}
-	return isAnyOf(m.Waiting), isAnyOf(m.Failed), published
+	return isAnyOf(m.Waiting), isAnyOf(m.Failed), "NOT " + isAnyOf(slices.Concat(m.Waiting, m.Failed))
 }
 
 // The patterns match predicates as pg_get_expr prints them, up to the filter's part. Unlike other
@@ -132,8 +132,10 @@ func (f Facts) IsBuiltFor(i Index, m Mark) bool {
 	isByTime := strings.HasPrefix(f.Layout.Columns[key].Type, "timestamp")
 	testsMark := len(inputs) > 0 && inputs[0] == quoted(cmp.Or(m.Status, m.SentAt))
 	switch suffix := i.suffix(); {
+	case !f.hasNameOfApply(i):
+		return false
 	case m.Status == "" && suffix == "sent":
-		return testsMark && isByTime
+		return testsMark && isByTime && len(i.Keys) == 1
 	case m.Status == "":
 		return slices.Contains([]string{"delayed", "halted", "failed"}, suffix) && i.markByShard().Allows(m)
 	case suffix == "failed", suffix == "retention":
@@ -141,6 +143,13 @@ func (f Facts) IsBuiltFor(i Index, m Mark) bool {
 	default:
 		return slices.Contains([]string{"suspects", "ordered", "halted", "priority"}, suffix) && testsMark && len(i.Keys) > 1
 	}
+}
+
+// hasNameOfApply says whether the name begins with that of the table, or after a rename, like that
+// of the index for claims.
+func (f Facts) hasNameOfApply(i Index) bool {
+	prefix := indexSuffix.ReplaceAllString(i.Name, "")
+	return f.IsNamedAfter(i, sqlstore.IndexName(f.Table, i.suffix())) || f.Index(prefix+"_shards").Valid || f.Index(prefix+"_queue").Valid
 }
 
 // unquote returns the text of a quoted name or a string constant, and any other word as it is.

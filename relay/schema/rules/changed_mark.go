@@ -40,18 +40,20 @@ func ChangedMark(ctx context.Context, db *facts.Session, f facts.Facts) (_ []Fin
 		Advice:  "correct the mapping. To change the mark on purpose, fix the other findings first, and schema check prints the SQL",
 	}
 	if resends {
-		found.Message += ", so relays would publish rows again"
+		found.Message += ", so relays could publish rows again"
 	} else if f.Caller.IsRelay {
 		found.Severity = Warning
 	}
 	if f.Caller.IsRelay {
 		found.Advice = "correct the mapping, or confirm the change with the SQL that schema check prints"
-	} else if canWriteMark(f) {
-		found.Advice = "correct the mapping. To change the mark on purpose, suspend the fleet, run the SQL below as the table's owner " +
-			"with psql -v ON_ERROR_STOP=1, and then run schema apply. Rows that have either mark will count as published, " +
-			"so leave the first UPDATE out if the earlier mark was a mistake and covers rows that were never sent"
-		found.Statements, err = ddl.ChangeMark(ctx, db, f, earlier)
+		return []Finding{found}, nil
 	}
+	if isUsable, err := canWriteMark(ctx, db, f); !isUsable || err != nil {
+		return []Finding{found}, err
+	}
+	found.Advice = "correct the mapping. To change the mark on purpose, suspend the fleet, run the SQL below as the table's owner " +
+		"with psql -v ON_ERROR_STOP=1, and then run schema apply. Read its comments first"
+	found.Statements, err = ddl.ChangeMark(ctx, db, f, earlier)
 	return []Finding{found}, err
 }
 
@@ -69,11 +71,15 @@ func canReadMark(f facts.Facts) bool { return f.AllUsable() && len(f.InvalidStat
 
 // canWriteMark says whether relays could use the new mark. Otherwise the user would confirm a mark
 // such as created_at, and the way back would carry it over to every waiting row.
-func canWriteMark(f facts.Facts) bool {
-	if f.Mapping.ByShard() {
-		return canReadMark(f) && len(StateColumns(f)) == 0
+func canWriteMark(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
+	switch {
+	case !canReadMark(f):
+		return false, nil
+	case f.Mapping.ByShard():
+		return len(StateColumns(f)) == 0, nil
 	}
-	return canReadMark(f) && len(ClaimColumns(f)) == 0
+	refusals, err := StatusConstraints(ctx, db, f)
+	return len(ClaimColumns(f)) == 0 && !slices.ContainsFunc(refusals, Finding.NeedsUser), err
 }
 
 // hasIndexOfOwnMark also counts an index that the user has made under another name.
@@ -95,24 +101,21 @@ func hasIndexOfOwnMark(ctx context.Context, db *facts.Session, f facts.Facts) (b
 }
 
 // findResentRow searches for a row that the settings call waiting and an earlier mark calls
-// published. It returns that mark, or else the first one. It fills in Sent where it learns that.
+// published. It returns that mark, or else the first one.
 func findResentRow(
 	ctx context.Context, db *facts.Session, f facts.Facts, earlier []facts.Mark, isConfirmed bool,
 ) (_ facts.Mark, isFound bool, _ error) {
-	columns, sent := f.Layout.Columns, f.Mapping.Sent
-	waiting, _, _ := f.Mark().States(columns)
-	for n, m := range earlier {
-		if !canReadMark(f) || !f.Usable(m.SentAt, m.Status) {
+	waiting, _, _ := f.Mark().States(f.Layout.Columns)
+	for _, m := range earlier {
+		// With other values in one column, the earlier mark calls the application's new rows published.
+		hasNewValues := m.Status != "" && m.Status == f.Mapping.Status && !m.HasUnpublished(f.Mapping.Sent)
+		if !canReadMark(f) || !f.Usable(m.SentAt, m.Status) || (hasNewValues && isConfirmed) {
 			continue
 		}
-		_, _, published := m.States(columns)
+		_, _, published := m.States(f.Layout.Columns)
 		resent := facts.And(waiting, f.Filter(), published, isNotRepublished(f, m, isConfirmed))
-		// With other values in the same column, the earlier mark calls the application's new rows
-		// published. They are not, if the oldest row that it calls so has the status sent.
-		mayShareSent := m.Status != "" && m.Status == f.Mapping.Status && !slices.Contains(slices.Concat(m.Waiting, m.Failed), sent)
-		if mayShareSent {
-			resent += fmt.Sprintf(" AND (SELECT %s <> %s FROM %s WHERE %s ORDER BY %s LIMIT 1)",
-				f.Status(), literal(sent), f.Target(), facts.And(published, f.Filter()), quoted(f.Mapping.ID))
+		if hasNewValues {
+			resent = facts.And(resent, followsNoSentRow(f, facts.And(waiting, published)))
 		}
 		found, err := facts.HasRow(ctx, db, f, resent)
 		if isTimeout(err) && isConfirmed { // The search reads the backlog, and a long one must not stop a fleet.
@@ -121,11 +124,21 @@ func findResentRow(
 		if found || err != nil {
 			return m, found, err
 		}
-		if mayShareSent {
-			earlier[n].Sent = sent
-		}
 	}
 	return earlier[0], false, nil
+}
+
+// followsNoSentRow is the condition that no row with the status sent is older than all those in
+// question. Otherwise they are a backlog, and not the table's history.
+func followsNoSentRow(f facts.Facts, inQuestion string) string {
+	order := f.Mapping.ID
+	for _, name := range []string{f.Mapping.CreatedAt, f.Mapping.Sequence} {
+		if f.HasColumn(name) {
+			order = name
+		}
+	}
+	isSent := f.Status() + " = " + literal(f.Mapping.Sent)
+	return fmt.Sprintf("NOT (SELECT %s FROM %s WHERE %[1]s OR %[3]s ORDER BY %s, 1 DESC LIMIT 1)", isSent, f.Target(), inQuestion, quoted(order))
 }
 
 // isNotRepublished leaves out the rows that a replay has asked for again, which clears only the
