@@ -13,7 +13,7 @@ var markMutations = []mutation{
 	},
 	{
 		"marks: relays that only warn of rows that they would resend",
-		overlay.Change{File: changedMarkRule, Old: "\tif resends {", New: "\tif false {"},
+		overlay.Change{File: changedMarkRule, Old: `!resends && len(f.Planned) == 0`, New: `len(f.Planned) == 0`},
 		test{"relay/schema", "TestRelaysStopForAnotherMarkOnlyIfTheyWouldResendARow"},
 	},
 	{

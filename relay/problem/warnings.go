@@ -19,7 +19,7 @@ var (
 	}, Row{
 		Dependency: Schema, Severity: Blocking, Recovery: NeedsUser,
 		Message: "spec.mapping changes what marks a row of table {table} as published{markChange}: correct spec.mapping, " +
-			"or to change the mark on purpose, suspend the fleet and run the SQL that relayfleet schema check prints",
+			"or to change the mark on purpose, suspend the fleet and run the SQL that schema check prints for the new settings",
 		Meaning: "The mapping has another `sentAt`, `failedAt`, status column or status value than the relays' indexes were built for, " +
 			"so published rows could be sent again, or new ones never.",
 		Action: "Correct `spec.mapping`, or [confirm the change](../guides/tables.md#change-what-marks-a-row-as-published).",

@@ -142,6 +142,7 @@ func TestMarkThatRelaysCannotWriteGetsNoSQL(t *testing.T) {
 	report := requireRefusal(t, d, byShard)
 	require.Equal(t, []problem.Code{problem.MarkChanged, problem.ColumnsUnwritable}, schema.Codes(report.Findings, schema.Blocking))
 	require.Empty(t, report.Findings[0].Statements)
+	requireCode(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard).Check(t.Context()), problem.MarkChanged)
 }
 
 func TestIndexesOfAnOldPollerAreNoEvidence(t *testing.T) {

@@ -41,15 +41,16 @@ func ChangedMark(ctx context.Context, db *facts.Session, f facts.Facts) (_ []Fin
 	}
 	if resends {
 		found.Message += ", so relays could publish rows again"
-	} else if f.Caller.IsRelay {
-		found.Severity = Warning
+	}
+	if isWritable, err := canWriteMark(ctx, db, f); !isWritable || err != nil {
+		return []Finding{found}, err
 	}
 	if f.Caller.IsRelay {
+		if !resends && len(f.Planned) == 0 { // Missing columns stop relays anyway, and their fix would hide the cause.
+			found.Severity = Warning
+		}
 		found.Advice = "correct the mapping, or confirm the change with the SQL that schema check prints"
 		return []Finding{found}, nil
-	}
-	if isUsable, err := canWriteMark(ctx, db, f); !isUsable || err != nil {
-		return []Finding{found}, err
 	}
 	found.Advice = "correct the mapping. To change the mark on purpose, suspend the fleet, run the SQL below as the table's owner " +
 		"with psql -v ON_ERROR_STOP=1, and then run schema apply. Read its comments first"
