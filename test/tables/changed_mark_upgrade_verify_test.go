@@ -21,8 +21,9 @@ func TestUpgradeWithTheIndexesOfTwoMappings(t *testing.T) {
 	require.NoError(t, err)
 	u := newUser(t)
 	u.serve(markedBySentAt, publishRows)
-	u.configure(markedByDoneAt)
+	u.configure("mapping: {columns: {sentAt: done_at}}") // It would refuse if rows were kept.
 	u.run(`PATH="$1:$PATH"; `+apply, filepath.Dir(previous))
+	u.configure(markedByDoneAt)
 	u.sql("UPDATE outbox SET done_at = sent_at")
 	requireTwoMappingsWork(u)
 	requireChangeBackNeedsConfirming(u)
