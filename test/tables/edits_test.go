@@ -115,7 +115,11 @@ func (h *editHistory) takeOver(start takeover) {
 	h.write(manifest{inRows: start.inRows, sentAt: start.sentAt, status: "phase", ready: "OPEN", sent: "DONE", retention: keepRows})
 	h.run(apply + h.flags)
 	h.accepted = h.current
+	if h.flags == "" { // Otherwise the first relay would ask about the columns that new rows have set.
+		h.run(drain)
+	}
 	h.drain()
+	require.Len(h.t, h.sent(), h.inserted, "the takeover has failed")
 }
 
 func (h *editHistory) insert(count int) {
