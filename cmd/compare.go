@@ -38,7 +38,9 @@ another encoding would match, it tells you which. It also says which kafka.parti
 keys in their partitions, even if the rows are gone.
 
 It changes nothing and joins no consumer group. The exit status is 1 if a record differs or is
-missing, if another partitioner is needed, or if no record could be compared with its row.`,
+missing, if another partitioner is needed, or if no record of a topic could be compared with its
+row. The last line says "no difference" only after a complete check, and otherwise what is left for
+you to judge.`,
 		Example: `  relayfleet compare --config relay.yaml --uri-file owner-uri`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -86,7 +88,6 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 	}
 	var text strings.Builder
 	line := func(format string, args ...any) { text.WriteString(printable(fmt.Sprintf(format, args...)) + "\n") }
-	var unchecked int
 	for _, t := range r.Topics {
 		line("%s: %s", t.Name, summarizeTopic(t))
 		if t.Partitioning != nil {
@@ -96,13 +97,12 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 			line("  relays would add the headers %s", strings.Join(t.AddedHeaders, ", "))
 		}
 		if t.MayBeCompacted {
-			line("  the topic may be compacted, so check for yourself that the publisher uses no other topic")
+			line("  the topic may be compacted, so it was not searched for missing rows")
 		}
 		if t.WithoutMark {
-			line("  no row is marked as published, so check for yourself that the publisher uses no other topic")
+			line("  no row is marked as published, so the topic was not searched for missing rows")
 		}
 		if t.Sample != nil {
-			unchecked += t.Records - t.Compared
 			line("  a record without a row cannot be checked, so judge for yourself whether these two events have the same form:")
 			line("    in topic:    %s", t.Sample.InTopic)
 			line("    from relay:  %s", t.Sample.FromRelay)
@@ -123,15 +123,17 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 			}
 		}
 	}
-	if r.Unordered {
-		line("ordering.mode is None, so the events of a key could overtake each other")
+	for _, warning := range r.Warnings {
+		line("%s", warning)
 	}
-	if r.Err() == nil {
-		verdict := "no difference in " + counted(r.Compared, "compared record", "compared records")
-		if unchecked > 0 {
-			verdict += fmt.Sprintf(", but %d could not be checked", unchecked)
-		}
-		line("%s", verdict)
+	switch {
+	case !r.Complete && r.Err() == nil:
+		line("the check is incomplete: %s, but judge for yourself %s",
+			counted(r.Compared, "compared record matches", "compared records match"), r.LeftToJudge())
+	case !r.Complete:
+		line("the check is incomplete, so also judge for yourself %s", r.LeftToJudge())
+	case r.Err() == nil:
+		line("no difference in %s", counted(r.Compared, "compared record", "compared records"))
 	}
 	_, err := io.WriteString(w, text.String())
 	return err

@@ -80,10 +80,21 @@ func Run(ctx context.Context, config Config) (report Report, err error) {
 			return Report{}, err
 		}
 	}
-	report = Report{Topics: []Topic{}, missingColumns: c.MissingColumns}
+	report = Report{Topics: []Topic{}, Complete: len(topics) > 0, missingColumns: c.MissingColumns}
 	sendsKeys := c.Settings.TableMapping().Key != ""
-	report.Unordered = sendsKeys && !c.Settings.Ordering.IsOn()
+	if sendsKeys && !c.Settings.Ordering.IsOn() {
+		report.Unordered, report.Warnings = true, []string{"ordering.mode is None, so the events of a key could overtake each other"}
+	}
 	for _, t := range topics {
+		switch keepsOrder := c.Settings.Ordering.OrdersTable(); {
+		case !t.hasKeyless:
+		case len(t.partitions) == 1 && !keepsOrder:
+			report.Unordered, report.Warnings = true, append(report.Warnings,
+				fmt.Sprintf("topic %q has one partition, whose records without a key stay in order only with ordering.mode Table", t.Name))
+		case len(t.partitions) > 1 && keepsOrder:
+			report.Warnings = append(report.Warnings,
+				fmt.Sprintf("with ordering.mode Table, the records without a key will all go to one partition of topic %q", t.Name))
+		}
 		keysDiffer := slices.ContainsFunc(t.Differences, func(d Difference) bool { return d.Part == PartKey })
 		if p := t.Partitioning; p != nil && (keysDiffer || !sendsKeys) {
 			p.KeysDiffer, p.WouldMatch = true, ""
@@ -159,6 +170,7 @@ func (c *comparison) compareRecords(ctx context.Context, topic *reading, records
 		return fmt.Errorf("read the rows of topic %q: %w", topic.Name, err)
 	}
 	topic.Records += len(records)
+	topic.hasKeyless = topic.hasKeyless || slices.ContainsFunc(records, func(r event.Record) bool { return r.Key == nil })
 	for i, r := range slices.Backward(records) { // Newest first, so that the report's examples are recent.
 		switch e, hasRow := events[ids[i]]; {
 		case ids[i] == "":

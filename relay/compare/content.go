@@ -40,7 +40,9 @@ type reading struct {
 	completeAfter *time.Time
 	// emptied are the partitions whose records have all expired.
 	emptied []int32
-	hasGaps bool
+	// isWithheld says that an open transaction hides some records.
+	hasGaps, isWithheld bool
+	hasKeyless          bool
 }
 
 type offsets struct{ start, end int64 }
@@ -62,7 +64,7 @@ func (c *comparison) compareByContent(ctx context.Context, topics []*reading) er
 	if err != nil {
 		return fmt.Errorf("read the newest rows: %w", err)
 	}
-	rows, x := make([]row, len(recent)), index{map[uint64][]*row{}, substrings{}, substrings{}}
+	rows, x := make([]row, len(recent)), newIndex()
 	for i, r := range recent {
 		rows[i].RecentRow = r
 		x.add(&rows[i], c.configured.encode(ctx, r.Event).Payload)
@@ -130,7 +132,9 @@ func (c *comparison) matchPartition(ctx context.Context, t *reading, partition i
 		t.matches = append(t.matches, m)
 		return err
 	})
-	if err == nil && next == 0 && end > 0 {
+	if err == nil && end.IsWithheld {
+		t.isWithheld = true
+	} else if err == nil && next == 0 && end.Offset > 0 {
 		t.emptied = append(t.emptied, partition, event.AnyPartition)
 	}
 	return err
@@ -180,10 +184,11 @@ func (c *comparison) addLacking(ctx context.Context, t *reading, rows []row, all
 	// Few logins may read the policy. Without it, missing offsets are the only sign of compaction.
 	isCompacted, isKnown := c.Kafka.IsCompacted(ctx, t.Name)
 	t.MayBeCompacted = isCompacted || (!isKnown && t.hasGaps)
-	if t.MayBeCompacted {
+	if t.MayBeCompacted || t.isWithheld {
 		return
 	}
 	covered := t.coveredRanks(allMatches)
+	t.isSearched = covered > 0
 	d := Difference{Part: PartTopic, Detail: "published rows have no record; the publisher sent them to another topic, " +
 		"with another value or not at all; topicFrom sets the route"}
 	for _, r := range rows {
@@ -232,7 +237,7 @@ func (c *comparison) isFor(t *reading, r row) bool {
 // sampleRow describes the record that relays would make of a row, if possible one of this topic.
 func (c *comparison) sampleRow(ctx context.Context, t *reading, rows []row) string {
 	if len(rows) == 0 {
-		return "(the table has no row; compare again while one is waiting)"
+		return "(the table has no row)"
 	}
 	at := max(0, slices.IndexFunc(rows, func(r row) bool { return c.isFor(t, r) }))
 	e := c.configured.encode(ctx, rows[at].Event)

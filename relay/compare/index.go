@@ -24,7 +24,12 @@ type row struct {
 // index finds rows by what a record holds of them. Rows with equal payloads are newest first.
 type index struct {
 	byFingerprint map[uint64][]*row
-	payloads, ids substrings
+	payloads      substrings
+	ids           ids
+}
+
+func newIndex() index {
+	return index{map[uint64][]*row{}, substrings{}, ids{map[string][]*row{}, map[[suffixBytes]byte][]int{}}}
 }
 
 // uuidDigits is the length of the shortest id that identifies a row. 42 may be any order's number.
@@ -164,12 +169,38 @@ func (s substrings) add(text []byte, r *row) {
 	}
 }
 
-func (s substrings) find(parts ...[]byte) (rows []*row) {
+func (s substrings) find(value []byte) (rows []*row) {
+	for end := suffixBytes; end <= len(value); end++ {
+		for _, candidate := range s[[suffixBytes]byte(value[end-suffixBytes:])] {
+			if bytes.HasSuffix(value[:end], candidate.text) && !slices.Contains(rows, candidate.row) {
+				rows = append(rows, candidate.row)
+			}
+		}
+	}
+	return rows
+}
+
+// ids is like substrings, but looks each id up whole, because all UUIDs of version 1 end alike.
+type ids struct {
+	rows            map[string][]*row
+	lengthsBySuffix map[[suffixBytes]byte][]int
+}
+
+func (x ids) add(id []byte, r *row) {
+	x.rows[string(id)] = append(x.rows[string(id)], r)
+	if suffix := [suffixBytes]byte(id[len(id)-suffixBytes:]); !slices.Contains(x.lengthsBySuffix[suffix], len(id)) {
+		x.lengthsBySuffix[suffix] = append(x.lengthsBySuffix[suffix], len(id))
+	}
+}
+
+func (x ids) find(parts ...[]byte) (rows []*row) {
 	for _, part := range parts {
 		for end := suffixBytes; end <= len(part); end++ {
-			for _, candidate := range s[[suffixBytes]byte(part[end-suffixBytes:])] {
-				if bytes.HasSuffix(part[:end], candidate.text) && !slices.Contains(rows, candidate.row) {
-					rows = append(rows, candidate.row)
+			for _, length := range x.lengthsBySuffix[[suffixBytes]byte(part[end-suffixBytes:])] {
+				for _, r := range x.rows[string(part[max(0, end-length):end])] {
+					if !slices.Contains(rows, r) {
+						rows = append(rows, r)
+					}
 				}
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -13,7 +14,7 @@ import (
 
 func TestIndexFindsRowsByContent(t *testing.T) {
 	const uuid, order = "abababab-abab-abab-abab-abababababab", `{"total":19.9,"n":1e2,"item":{"sku":7}}`
-	x := index{map[uint64][]*row{}, substrings{}, substrings{}}
+	x := newIndex()
 	for _, e := range [][3]string{
 		{"order", `{"n": 100, "item": {"sku": 7}, "total": 19.90}`, "\x00encoded"},
 		{"item", `{"sku": 7}`},
@@ -51,4 +52,21 @@ func TestIndexFindsRowsByContent(t *testing.T) {
 	}
 	assert.Equal(t, uuid, find(event.Record{Key: []byte(uuid)}))
 	assert.Equal(t, uuid, find(event.Record{Headers: []event.Header{{Key: "messageId", Value: []byte(uuid)}}}))
+}
+
+// Grouped by their last bytes, these ids take about 100 s, and looked up whole less than one.
+func TestUUIDsOfVersion1AreFoundQuickly(t *testing.T) {
+	id := func(n int) string { return fmt.Sprintf("%08x-5a3c-11ef-9c1d-0242ac120002", 0x10000000+n*977) }
+	rows, x := make([]row, maxRows), newIndex()
+	for n := range rows {
+		rows[n].ID = id(n)
+		x.add(&rows[n], nil)
+	}
+	began := time.Now()
+	for n := range rows {
+		found := x.find(event.Record{Value: fmt.Appendf(nil, `{"eventId":"%s","orderId":"%s","userId":"%s"}`, id(n), id(30000+n), id(60000+n))})
+		if len(found) != 1 || found[0] != &rows[n] || time.Since(began) > 15*time.Second {
+			t.Fatalf("record %d has %d rows after %s", n, len(found), time.Since(began))
+		}
+	}
 }

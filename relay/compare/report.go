@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Report is the result of a comparison, and the JSON output of the command.
@@ -15,8 +16,14 @@ type Report struct {
 	// SameDocument counts the records that differ only in how the same JSON document is written.
 	SameDocument int     `json:"sameDocument"`
 	Topics       []Topic `json:"topics"`
-	// Unordered is set if relays would send keys, but not keep the events of a key in order.
+	// Unordered is set if relays would not keep the order of a key's events, or that of keyless
+	// records in a topic's only partition.
 	Unordered bool `json:"unordered,omitempty"`
+	// Complete says that every record that was read was compared, and that each topic was searched
+	// for missing rows.
+	Complete bool `json:"complete"`
+	// Warnings say what would change for consumers although no record differs.
+	Warnings []string `json:"-"`
 
 	missingColumns error
 }
@@ -47,6 +54,9 @@ type Topic struct {
 	WithoutMark    bool `json:"withoutMark,omitempty"`
 	// Sample is set if none of the records was compared, or if only some match by content.
 	Sample *Sample `json:"sample,omitempty"`
+
+	// isSearched says that the search for published rows without a record has run.
+	isSearched bool
 }
 
 // Sample describes the newest record without a row, and one that relays would make of any row.
@@ -97,7 +107,25 @@ func (r *Report) add(t Topic) {
 	r.Compared += t.Compared
 	r.Different += t.Different
 	r.SameDocument += t.SameDocument
+	r.Complete = r.Complete && t.isSearched && t.Compared == t.Records
 	r.Topics = append(r.Topics, t)
+}
+
+// LeftToJudge says what an incomplete check leaves to the user.
+func (r Report) LeftToJudge() string {
+	var questions []string
+	var unchecked int
+	for _, t := range r.Topics {
+		unchecked += t.Records - t.Compared
+	}
+	if unchecked > 0 {
+		questions = append(questions, fmt.Sprintf("whether the records that were not compared (%d) are another producer's, "+
+			"or have the same form as those of relays", unchecked))
+	}
+	if len(r.Topics) == 0 || slices.ContainsFunc(r.Topics, func(t Topic) bool { return !t.isSearched }) {
+		questions = append(questions, "whether the publisher sends every row, and uses no other topic")
+	}
+	return strings.Join(questions, ", and ")
 }
 
 // add counts one compared record.
@@ -122,8 +150,12 @@ func (t *Topic) add(record Example, differences []Difference) {
 	}
 }
 
-// Err is nil if some records were compared, none of them differs, every topic could be read, and
-// none lacks published rows or needs other keys or another partitioner.
+// copyRecipe ends the errors that a publisher causes by deleting its rows.
+const copyRecipe = "; if the publisher deletes its rows, compare a copy of them: " +
+	"docs/guides/existing-tables-recipes.md#a-publisher-that-deletes-its-rows"
+
+// Err is nil if records were compared in every topic that has some, none of them differs, every
+// topic could be read, and none lacks published rows or needs other keys or another partitioner.
 func (r Report) Err() error {
 	var failures []error
 	var extent string
@@ -138,6 +170,9 @@ func (r Report) Err() error {
 	for _, t := range r.Topics {
 		if t.Problem != "" {
 			failures = append(failures, fmt.Errorf("topic %q could not be read", t.Name))
+		}
+		if t.Records > 0 && t.Compared == 0 && r.Compared > 0 {
+			failures = append(failures, fmt.Errorf("no record of topic %q was compared", t.Name))
 		}
 		if t.Lacking > 0 {
 			failures = append(failures, fmt.Errorf("topic %q lacks %d of the published rows", t.Name, t.Lacking))
@@ -158,12 +193,12 @@ func (r Report) Err() error {
 		failures = append(failures, fmt.Errorf("%s: %w", nothing, r.missingColumns))
 	case len(r.Topics) == 0:
 		failures = append(failures, errors.New("nothing was compared: no row names a topic; "+
-			"have the application keep its rows, or name the topics with --for-topic"))
+			"have the application keep its rows, or name the topics with --for-topic"+copyRecipe))
 	case r.Compared == 0 && r.hasOnlyRecordsWithoutID():
-		failures = append(failures, errors.New(nothing+": no record has an id header, or the content of exactly one row"))
+		failures = append(failures, errors.New(nothing+": no record has an id header, or the content of exactly one row"+copyRecipe))
 	case r.Compared == 0:
 		failures = append(failures, errors.New(nothing+": no record has the id of a row; "+
-			"check mapping.columns.eventID, and compare after new events are published, and before their rows are deleted"))
+			"check mapping.columns.eventID, and compare after new events are published"+copyRecipe))
 	}
 	return errors.Join(failures...)
 }

@@ -70,7 +70,7 @@ func (r *Reader) Newest(ctx context.Context, topic string, partition int32, coun
 // returns. The error is a *Problem, after which visit may still be running.
 func (r *Reader) Scan(
 	ctx context.Context, topic string, partition int32, offset int64, visit func(event.Record) error,
-) (end int64, err error) {
+) (end wire.ScanEnd, err error) {
 	err = r.withClient(ctx, fmt.Sprintf("read partition %d of topic %q", partition, topic), func(ctx context.Context) (err error) {
 		end, err = r.client.ScanRecords(ctx, wire.TopicPartition{Topic: topic, Partition: partition}, offset, visit)
 		return err

@@ -25,7 +25,10 @@ type Ordering struct {
 }
 
 // IsOn says whether earlier events hold up later ones.
-func (o Ordering) IsOn() bool { return o.Mode == OrderKey || o.Mode == OrderTable }
+func (o Ordering) IsOn() bool { return o.Mode == OrderKey || o.OrdersTable() }
+
+// OrdersTable says whether all events count as one key.
+func (o Ordering) OrdersTable() bool { return o.Mode == OrderTable }
 
 // OrderingMode is an order of publication.
 type OrderingMode string

@@ -98,21 +98,74 @@ func TestCompareSaysWhatItCouldNotCheck(t *testing.T) {
 	p.write(1, 5)
 	p.poll("payload", "true")
 	p.poll("payload", "n = 1")
-	require.NotRegexp(t, "yourself|could not|overtake", passes(), "a repeated record is compared too")
+	complete := passes()
+	require.NotRegexp(t, "yourself|could not|overtake", complete, "a repeated record is compared too")
+	require.True(t, strings.HasSuffix(complete, "\nno difference in 6 compared records\n"), complete)
 
 	p.poll("json_build_object('audit', payload)", "n > 2")
-	require.Regexp(t, `(?s)judge for yourself.*with the members audit\n.*in 6 compared records, but 3 could not be checked`, passes())
+	require.Regexp(t, `(?s)judge for yourself.*with the members audit\n.*incomplete: 6 compared records match, .* not compared \(3\)`, passes())
 
 	p.write(6, 6)
 	p.exec("UPDATE outboxevent SET payload = '{}' WHERE n = 6")
 	p.poll("'deleted'", "n = 6")
-	require.Regexp(t, `(?s)key k6; headers \(none\); value \(7 bytes\).*but 4 could not be checked`, passes())
+	require.Regexp(t, `(?s)key k6; headers \(none\); value \(7 bytes\).*incomplete: .* not compared \(4\)`, passes())
 
 	p.exec("ALTER TABLE outboxevent DROP sent_at")
-	require.Contains(t, passes(), "no row is marked as published, so check for yourself")
+	require.Contains(t, passes(), "whether the publisher sends every row, and uses no other topic")
 
 	p.Settings.Mapping.Columns = settings.Columns{} // With a status, ordering is off by default.
 	require.Contains(t, passes(), "the events of a key could overtake each other")
+}
+
+func TestCompareSeeksNoMissingRowsBehindAnOpenTransaction(t *testing.T) {
+	t.Parallel()
+	p := newPolled(t, markedByFlag)
+	p.write(1, 30)
+	p.poll("payload", "n % 2 = 0")
+	other := p.newProducer(kgo.TransactionalID(p.Name))
+	require.NoError(t, other.BeginTransaction())
+	for n := range 30 {
+		p.send(other, &kgo.Record{Topic: p.Name + ".order", Key: fmt.Append(nil, "k", n+1), Value: []byte("other")})
+	}
+	p.poll("payload", "n % 2 = 1")
+	output, err := p.runCommand("compare")
+	require.NoError(t, err, output)
+	require.Contains(t, output, "the check is incomplete")
+	require.NotContains(t, output, "no difference")
+	output, _ = p.runCommand("compare", "-o", "json")
+	require.Contains(t, output, `"complete": false`)
+}
+
+func TestCompareFailsForATopicOfWhichNothingWasCompared(t *testing.T) {
+	t.Parallel()
+	p := newPolled(t, markedByFlag)
+	p.route("payment", 1)
+	p.write(1, 6)
+	p.exec("UPDATE outboxevent SET aggregatetype = 'payment', sent_at = false WHERE n = 6")
+	p.poll("payload", "n < 6")
+	p.poll("'another value'", "n = 6")
+	p.requireFails(`no record of topic "` + p.Name + `.payment" was compared`)
+
+	p.exec("DELETE FROM outboxevent")
+	p.requireFails("existing-tables-recipes.md#a-publisher-that-deletes-its-rows")
+}
+
+func TestCompareWarnsOfWhatBecomesOfRecordsWithoutAKey(t *testing.T) {
+	t.Parallel()
+	p := newPolled(t, markedByFlag)
+	p.route("payment", 1)
+	p.write(1, 2)
+	p.exec("UPDATE outboxevent SET aggregatetype = 'payment' WHERE n = 2")
+	p.send(p.producer, &kgo.Record{Topic: p.Name + ".order", Value: []byte("1")}, &kgo.Record{Topic: p.Name + ".payment", Value: []byte("2")})
+	for mode, warning := range map[settings.OrderingMode]string{
+		settings.OrderKey:   `.payment" has one partition, whose records without a key stay in order only with ordering.mode Table`,
+		settings.OrderTable: `will all go to one partition of topic "` + p.Name + `.order"`,
+	} {
+		p.Settings.Ordering.Mode = mode
+		output, _ := p.runCommand("compare")
+		require.Contains(t, output, warning)
+		require.Equal(t, 1, strings.Count(output, "without a key"), output)
+	}
 }
 
 func TestCompareFindsPublishedRowsThatTheTopicLacks(t *testing.T) {

@@ -155,7 +155,9 @@ func TestCompareReadsOnlyCommittedRecordsAndChangesNothing(t *testing.T) {
 	require.NoError(t, err, output)
 	require.Equal(t, r.Name+".idle: nothing compared, because the topic has no records\n"+
 		r.Name+".order: 7 compared, 0 different; 2 without a row; 1 without an id header\n"+
-		"  partitioner: too few keys to be sure (keys that stay, of 8: Murmur2 8, CRC32 0, FNV1a 4)\nno difference in 7 compared records\n", output)
+		"  partitioner: too few keys to be sure (keys that stay, of 8: Murmur2 8, CRC32 0, FNV1a 4)\n"+
+		"the check is incomplete: 7 compared records match, but judge for yourself whether the records that were not compared (3) are another producer's, "+
+		"or have the same form as those of relays, and whether the publisher sends every row, and uses no other topic\n", output)
 
 	missing := r.insert("missing", "a").Topic
 	topics, passed = r.compare()

@@ -41,19 +41,28 @@ func (c *Client) NewestRecords(ctx context.Context, from TopicPartition, count i
 	})
 }
 
+// ScanEnd says where a scan of a partition has ended.
+type ScanEnd struct {
+	// Offset is the partition's end.
+	Offset int64
+	// IsWithheld says that an open transaction has kept the scan from reaching it.
+	IsWithheld bool
+}
+
 // ScanRecords visits the committed records of a partition from an offset, or from the oldest one,
-// to its present end, which it returns. It holds only one response at a time.
-func (c *Client) ScanRecords(ctx context.Context, from TopicPartition, offset int64, visit func(event.Record) error) (int64, error) {
+// to its present end. It holds only one response at a time.
+func (c *Client) ScanRecords(ctx context.Context, from TopicPartition, offset int64, visit func(event.Record) error) (ScanEnd, error) {
 	leader, err := c.leaderOf(ctx, from)
 	if err != nil {
-		return 0, err
+		return ScanEnd{}, err
 	}
-	return await(ctx, c, func() (int64, error) {
+	return await(ctx, c, func() (ScanEnd, error) {
 		oldest, end, err := c.offsets(from, leader)
 		if err != nil {
-			return 0, err
+			return ScanEnd{}, err
 		}
-		return end, c.scanRange(from, max(oldest, offset), end, visit)
+		stable, err := c.scanRange(from, max(oldest, offset), end, visit)
+		return ScanEnd{Offset: end, IsWithheld: stable < end}, err
 	})
 }
 
@@ -68,7 +77,7 @@ func (c *Client) offsets(of TopicPartition, leader *sarama.Broker) (oldest, end 
 
 // lastInRange returns at most count records, from offset up to but excluding end.
 func (c *Client) lastInRange(from TopicPartition, offset, end int64, count int) (last []event.Record, _ error) {
-	err := c.scanRange(from, offset, end, func(r event.Record) error {
+	_, err := c.scanRange(from, offset, end, func(r event.Record) error {
 		if len(last) == count {
 			last[0] = event.Record{} // This frees its value.
 			last = last[1:]
@@ -82,18 +91,19 @@ func (c *Client) lastInRange(from TopicPartition, offset, end int64, count int) 
 	return last, nil
 }
 
-// scanRange visits the records from offset up to but excluding end.
+// scanRange visits the records from offset up to but excluding end. It returns end, or the
+// offset of an open transaction before that.
 //
 // sarama hides the batches that compaction has emptied, and with them the offset at which they end.
 // So after an empty response, each request skips further ahead. A request that skips offsets and
 // finds records may have missed some, so its records are dropped, and the search resumes at the
 // first offset that is not known to be empty.
-func (c *Client) scanRange(from TopicPartition, offset, end int64, visit func(event.Record) error) error {
+func (c *Client) scanRange(from TopicPartition, offset, end int64, visit func(event.Record) error) (int64, error) {
 	for ahead := int64(0); offset < end; {
 		asked := min(offset+ahead, end-1)
 		block, err := c.fetch(from, asked)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		if block.LastStableOffset >= 0 {
 			// The broker withholds everything behind an open transaction.
@@ -107,13 +117,13 @@ func (c *Client) scanRange(from TopicPartition, offset, end int64, visit func(ev
 		default:
 			for _, r := range slices.DeleteFunc(records, func(r event.Record) bool { return r.Offset < offset || r.Offset >= end }) {
 				if err := visit(r); err != nil {
-					return err
+					return 0, err
 				}
 			}
 			offset, ahead = next, 0
 		}
 	}
-	return nil
+	return end, nil
 }
 
 func (c *Client) fetch(from TopicPartition, offset int64) (*sarama.FetchResponseBlock, error) {
