@@ -74,7 +74,7 @@ func runRelay(ctx context.Context, f *relayFlags) error {
 	}
 	log := newLog(f.verbose).With(resourceAttr("fleet", s.Fleet.Namespace, s.Fleet.Name))
 	tracker, metrics, drain := observe.NewTracker(identity(s), s.BatchSize), observe.NewMetrics(), relay.NewDrain()
-	logs := observe.Logs(log, s.Topic, s.Ordering.Mode == settings.OrderTable)
+	logs := observe.Logs(log, s.Topic, s.Ordering.OrdersTable())
 	observer := pipeline.Observers(tracker.Observe, metrics.Observe, logs, logStart(log, s))
 	if f.drain {
 		observer = pipeline.Observers(observer, drain.Observe)

@@ -48,7 +48,7 @@ func clientName(name string) string {
 
 func orderOf(s settings.Settings) sqlstore.Order {
 	return sqlstore.Order{
-		ByKey: s.Ordering.IsOn(), WholeTable: s.Ordering.Mode == settings.OrderTable, Halt: s.Ordering.OnFailed == settings.Halt,
+		ByKey: s.Ordering.IsOn(), OrdersTable: s.Ordering.OrdersTable(), Halt: s.Ordering.OnFailed == settings.Halt,
 		ByPriority: s.Priority.Enabled, OldestPercent: s.Priority.OldestPercent,
 	}
 }

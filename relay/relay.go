@@ -98,7 +98,7 @@ type Relay struct {
 func Open(s settings.Settings, options Options) (*Relay, error) {
 	log := cmp.Or(options.Log, slog.New(slog.DiscardHandler))
 	r := &Relay{settings: s, log: log, auditor: audit.New(s.Lease(), log), tableChanged: make(chan struct{}, 1)}
-	r.auditor.OrdersTable = s.Ordering.Mode == settings.OrderTable
+	r.auditor.OrdersTable = s.Ordering.OrdersTable()
 	r.observe = pipeline.Observers(
 		observe.Steady(options.Observer, r.auditor.Observe), r.countInDoubt, r.checkSchemaAfterAudit, r.notePublished,
 	)

@@ -6,7 +6,7 @@ import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
 var tableOrderMutations = []mutation{
 	{
 		"table order: a store that orders by the record's key",
-		overlay.Change{File: shards + "/statements.go", Old: `case c.Order.WholeTable:`, New: `case false:`},
+		overlay.Change{File: shards + "/statements.go", Old: `case c.Order.OrdersTable:`, New: `case false:`},
 		test{shards, "TestTableOrderHoldsAllEventsBehindARefusedOne"},
 	},
 	{

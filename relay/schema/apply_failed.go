@@ -20,7 +20,7 @@ func failedRowNotes(ctx context.Context, db *facts.Session, f facts.Facts) []str
 	}
 	canBlock := f.Use.Order.Halt && m.RecordsFailed()
 	key := m.Key
-	if f.Use.Order.WholeTable { // A row without a key blocks too.
+	if f.Use.Order.OrdersTable { // A row without a key blocks too.
 		key = m.ID
 	}
 	if !canBlock || !f.HasColumn(column) || !f.HasColumn(key) {
@@ -32,7 +32,7 @@ func failedRowNotes(ctx context.Context, db *facts.Session, f facts.Facts) []str
 		return nil
 	}
 	effect := fmt.Sprintf("the later events of their keys (rows: %d, keys: %d)", count.Failed, count.Keys)
-	if f.Use.Order.WholeTable {
+	if f.Use.Order.OrdersTable {
 		effect = fmt.Sprintf("all later events (rows: %d)", count.Failed)
 	}
 	// The command cannot name the present time: rows without a time of failure get one from Apply.

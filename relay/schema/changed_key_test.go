@@ -96,7 +96,7 @@ func TestApplyLeavesAnIndexThatTheUserHasChanged(t *testing.T) {
 func TestApplyBuildsTheIndexesOfAnotherOrderingMode(t *testing.T) {
 	t.Parallel()
 	d, wholeTable := database.NewEmpty(t, publicOutbox), byShard
-	d.Mapping, wholeTable.Preset, wholeTable.Order.WholeTable = settings.PresetQueue.Mapping(), "Queue", true
+	d.Mapping, wholeTable.Preset, wholeTable.Order.OrdersTable = settings.PresetQueue.Mapping(), "Queue", true
 	_, created := apply(t, ownerChecker(t, d, wholeTable), false, d.Role)
 	require.Empty(t, created.Findings)
 	requireIndexesReplaced(t, d, byShard, 4)

@@ -18,7 +18,7 @@ import (
 func newSubpartitioned(t *testing.T) (database.Database, *schema.Checker) {
 	t.Helper()
 	d, wholeTable := database.NewEmpty(t, publicOutbox), byShard
-	d.Mapping, wholeTable.Order.WholeTable = settings.PresetQueue.Mapping(), true
+	d.Mapping, wholeTable.Order.OrdersTable = settings.PresetQueue.Mapping(), true
 	d.Mapping.PartitionKey = "id"
 	database.Exec(t, d.Owner, `CREATE TABLE outbox (`+contentColumns+`) PARTITION BY RANGE (id);
 		CREATE TABLE early PARTITION OF outbox FOR VALUES FROM (MINVALUE) TO (0);

@@ -155,7 +155,7 @@ func (p *problems) behaviour(s Settings, m TableMapping) {
 	if !m.ByShard() {
 		p.check(s.Ordering.Mode != OrderKey || s.Mapping.hasRisingColumn(), "ordering.mode",
 			"Key needs a number that rises with every insert: map mapping.columns.sequence")
-		p.check(s.Ordering.Mode != OrderTable, "ordering.mode",
+		p.check(!s.Ordering.OrdersTable(), "ordering.mode",
 			"Table needs claims by shard, because one relay must own all rows: "+
 				"use a table without a status column, such as preset Queue, or choose Key")
 	}

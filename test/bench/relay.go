@@ -99,7 +99,7 @@ func (o *relayProcess) prepare(ctx context.Context, s *services) (int, error) {
 		return 0, s.createOutbox(ctx)
 	}
 	use := schema.Use{ExactlyOnce: o.delivery == settings.ExactlyOnce}
-	use.Order.WholeTable = o.ordering.Mode == settings.OrderTable
+	use.Order.OrdersTable = o.ordering.OrdersTable()
 	ddl, err := tablesql.Print(string(o.mapping.Preset), o.table, relayRole, use)
 	if err != nil {
 		return 0, err

@@ -38,7 +38,7 @@ func newFixture(t *testing.T, preset, kind string, number int) fixture {
 // indexForTableOrder replaces the preset's indexes with those of ordering mode Table.
 func (b fixture) indexForTableOrder(t *testing.T) {
 	t.Helper()
-	config := shards.Config{Table: b.Table, Mapping: b.Mapping, Order: sqlstore.Order{ByKey: true, WholeTable: true}}
+	config := shards.Config{Table: b.Table, Mapping: b.Mapping, Order: sqlstore.Order{ByKey: true, OrdersTable: true}}
 	for _, index := range config.Indexes(sqlstore.Layout{}) {
 		database.Exec(t, b.Owner, "DROP INDEX "+quote(b.Table.Schema)+"."+quote(index.Name)+";"+index.Create)
 	}

@@ -46,7 +46,7 @@ var setups = []setup{
 	{Preset: "StatusCodes", Workers: 3, Batch: 1, Ordered: true},
 	{Preset: "Token", Workers: 6, Batch: 7},
 	{Preset: "Debezium", Workers: 1, Batch: 100, Pooled: true},
-	{Preset: queuePreset, Workers: 3, Batch: 7, Ordered: true, WholeTable: true},
+	{Preset: queuePreset, Workers: 3, Batch: 7, Ordered: true, OrdersTable: true},
 }
 
 // Two relay processes go through one history of commits, rollbacks, rejections, lost
@@ -65,7 +65,7 @@ func TestOneHistoryPublishesTheSameInEverySetup(t *testing.T) {
 			if s.Ordered {
 				require.Equal(t, h.byKey(func(e planned) int { return e.number }), h.byKey(func(e planned) int { return got.first[e.id] }))
 			}
-			if s.WholeTable { // The topic has one partition.
+			if s.OrdersTable { // The topic has one partition.
 				byPosition := func(a, b string) int { return cmp.Compare(got.first[a], got.first[b]) }
 				require.Equal(t, h.committed(), slices.SortedFunc(maps.Keys(got.first), byPosition))
 			}
@@ -227,7 +227,7 @@ func newHistoryRun(t *testing.T, s setup, b fixture) *historyRun {
 	require.NoError(t, err)
 	t.Cleanup(p.consumer.Close)
 	p.settings = relaySettings{Setup: s, Table: p.Table, Database: p.Config(), Broker: p.broker.ListenAddrs()}
-	if s.WholeTable {
+	if s.OrdersTable {
 		b.indexForTableOrder(t)
 	}
 	if s.Pooled {

@@ -62,7 +62,7 @@ func childRelay(ctx context.Context) error {
 	m, _ := settings.LookupPreset(s.Setup.Preset)
 	store, err := newStore(db, sqlstore.Config{
 		Table: s.Table, Mapping: m, Lease: shortLease, UsesSpares: s.Setup.Spares,
-		Order: sqlstore.Order{ByKey: s.Setup.Ordered, WholeTable: s.Setup.WholeTable},
+		Order: sqlstore.Order{ByKey: s.Setup.Ordered, OrdersTable: s.Setup.OrdersTable},
 	})
 	if err != nil {
 		return err
@@ -150,15 +150,15 @@ type setup struct {
 	Workers, Batch int
 	// Ordered: by key. Pooled: behind PgBouncer in transaction mode.
 	Ordered, Pooled bool
-	// WholeTable extends Ordered to events with different keys.
-	WholeTable bool
+	// OrdersTable extends Ordered to events with different keys.
+	OrdersTable bool
 	// Spares lets one relay keep all shards. Otherwise both work.
 	Spares bool
 }
 
 func (s setup) String() string {
 	text := fmt.Sprintf("%s, %d workers, batches of %d", s.Preset, s.Workers, s.Batch)
-	if s.WholeTable {
+	if s.OrdersTable {
 		text += ", whole table"
 	} else if s.Ordered {
 		text += ", by key"

@@ -36,8 +36,8 @@ func TestRandomShardHistories(t *testing.T) {
 		{"Skip", shards.Config{Order: skip, Retention: deletes}},
 		{"Halt, rows kept", shards.Config{Order: halt}},
 		{"any order", shards.Config{Retention: deletes}},
-		{"whole table, Halt", shards.Config{Order: sqlstore.Order{ByKey: true, WholeTable: true, Halt: true}, Retention: deletes}},
-		{"whole table, Skip, rows kept", shards.Config{Order: sqlstore.Order{ByKey: true, WholeTable: true}}},
+		{"whole table, Halt", shards.Config{Order: sqlstore.Order{ByKey: true, OrdersTable: true, Halt: true}, Retention: deletes}},
+		{"whole table, Skip, rows kept", shards.Config{Order: sqlstore.Order{ByKey: true, OrdersTable: true}}},
 	}
 	for i, c := range effort.Pick(cases[:len(cases)-1], cases) {
 		t.Run(c.name, func(t *testing.T) {
@@ -80,7 +80,7 @@ func newShardMachine(t *testing.T, config shards.Config, random *rand.Rand) *sha
 		relayRole: b.Connect(t, b.Role), reached: map[string]int{},
 		writers: []*lateWriter{{conn: b.Connect(t, database.Owner)}, {conn: b.Connect(t, database.Owner)}},
 	}
-	if config.Order.WholeTable {
+	if config.Order.OrdersTable {
 		b.indexForTableOrder(t)
 	}
 	m.keys = m.findKeys()

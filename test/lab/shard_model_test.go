@@ -55,7 +55,7 @@ func (m *shardModel) find(id string) *queueRow {
 // whole table has one.
 func (m *shardModel) precedes(a, b *queueRow) bool {
 	haveSameKey := a.key != "" && a.key == b.key
-	return m.order.ByKey && (haveSameKey || m.order.WholeTable) && a.number < b.number
+	return m.order.ByKey && (haveSameKey || m.order.OrdersTable) && a.number < b.number
 }
 
 // earlier returns the events with one of the statuses that precede w.

@@ -27,7 +27,7 @@ func (m *shardMachine) insertWith(conn *pgx.Conn, key, status string) *queueRow 
 	require.NoError(m.t, conn.QueryRow(m.t.Context(), "INSERT INTO "+m.Table.SQL()+` (event_id, key, payload) VALUES ($1, nullif($2, ''), $3)
 		RETURNING id, coalesce(hashtextextended(key, 0), id) & $4`,
 		w.id, w.key, make([]byte, m.random.IntN(maxPayloadBytes)), shards.Count-1).Scan(&w.number, &w.shard))
-	if m.order.WholeTable {
+	if m.order.OrdersTable {
 		w.shard = 0
 	}
 	w.follows = m.earlier(w, ready, failed)

@@ -252,7 +252,7 @@ func (c *claim) batch(order sqlstore.Order) event.Batch {
 	for i := range b.Events {
 		e := &b.Events[i]
 		e.Attempts = int(c.rows[i].attempts) + 1
-		if order.WholeTable {
+		if order.OrdersTable {
 			e.OrderedBy = wholeTable
 		}
 		if b.Isolated {

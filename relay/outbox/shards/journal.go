@@ -34,7 +34,7 @@ func (s *Store) newJournal() *journal.Journal {
 // whose digest has not changed is still in the same shard.
 func (c Config) keyFormatHash() int64 {
 	hash := journal.KeyFormatHash(c.KeyFormat)
-	if c.Order.WholeTable {
+	if c.Order.OrdersTable {
 		hash ^= journal.KeyFormatHash(c.Mapping.Key) * Count
 	}
 	return hash

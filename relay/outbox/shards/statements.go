@@ -53,7 +53,7 @@ func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 func (c Config) shardValues(l sqlstore.Layout, column func(name string) string) sqlstore.Values {
 	hash := "(" + column(c.Mapping.Order()) + "::int8)"
 	switch {
-	case c.Order.WholeTable:
+	case c.Order.OrdersTable:
 		hash = "(" + hash + " & 0)"
 	case c.Mapping.Key != "":
 		key := l.Columns.KeyText(c.Mapping.Key, column(c.Mapping.Key))

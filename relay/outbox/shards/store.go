@@ -133,7 +133,7 @@ func (c Config) ConfigHash() uint32 {
 	if c.ExactlyOnce { // Beside a relay that ignores the journal, a repeat could follow newer events.
 		terms = append(terms, "exactly once")
 	}
-	if c.Order.WholeTable {
+	if c.Order.OrdersTable {
 		terms = append(terms, "whole table")
 	}
 	sum := sha256.Sum256([]byte(strings.Join(terms, "\x00")))

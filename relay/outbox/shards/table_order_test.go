@@ -13,9 +13,9 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
 
-// orderWholeTable sets the ordering mode of later relays to Table or Key, and builds its indexes.
-func (q *queue) orderWholeTable(isOn bool) {
-	q.StoreConfig.Order.WholeTable = isOn
+// orderOrdersTable sets the ordering mode of later relays to Table or Key, and builds its indexes.
+func (q *queue) orderOrdersTable(isOn bool) {
+	q.StoreConfig.Order.OrdersTable = isOn
 	for _, index := range shards.Config(q.StoreConfig).Indexes(sqlstore.Layout{}) {
 		q.Exec("DROP INDEX " + index.Name + ";" + index.Create)
 	}
@@ -27,7 +27,7 @@ func TestTableOrderHoldsAllEventsBehindARefusedOne(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			q := newQueue(t)
 			q.StoreConfig.Mapping.Key = key
-			q.orderWholeTable(true)
+			q.orderOrdersTable(true)
 			r := q.idleRelay()
 			q.Insert("d1 a1 n1 c1 b1 n2 a2 e1")
 			q.Exec("UPDATE outbox SET key = NULL WHERE key = 'n'")
@@ -50,7 +50,7 @@ func TestTableOrderDoesNotRepeatWhatOtherPartitionsHaveTaken(t *testing.T) {
 	t.Parallel()
 	q := newQueue(t)
 	q.StoreConfig.Order.Halt = false
-	q.orderWholeTable(true)
+	q.orderOrdersTable(true)
 	r := q.idleRelay()
 	q.Insert("e1 a1 b1 c1 d1")
 	b := r.Claim()
@@ -67,8 +67,8 @@ func TestTableOrderDoesNotScanTheEmptyShards(t *testing.T) {
 	for name, hasOwnIndexes := range map[string]bool{"on its own indexes": true, "on the indexes of Key": false} {
 		t.Run(name, func(t *testing.T) {
 			q := newMeasuredQueue(t)
-			q.orderWholeTable(hasOwnIndexes)
-			q.StoreConfig.Order.WholeTable = true
+			q.orderOrdersTable(hasOwnIndexes)
+			q.StoreConfig.Order.OrdersTable = true
 			r := q.idleRelay()
 			q.fill("'a'", "NULL", "NULL")
 			q.Exec("ANALYZE outbox")
@@ -91,7 +91,7 @@ func TestTableOrderDoesNotScanTheEmptyShards(t *testing.T) {
 func TestTableOrderStopsBehindAPublishedRowThatStaysLocked(t *testing.T) {
 	t.Parallel()
 	q := newQueue(t)
-	q.orderWholeTable(true)
+	q.orderOrdersTable(true)
 	r := q.idleRelay()
 	r.Request.Rows = 500
 	q.Exec("INSERT INTO outbox (key, payload) SELECT n, ('a' || n)::bytea FROM generate_series(1, 2003) AS n")
@@ -114,7 +114,7 @@ func TestOrderingModeChangesWithBlockedAndFailedRows(t *testing.T) {
 	change := func(toTable bool) {
 		before := shards.Config(q.StoreConfig).ConfigHash()
 		q.kill(r)
-		q.orderWholeTable(toTable)
+		q.orderOrdersTable(toTable)
 		require.NotEqual(t, before, shards.Config(q.StoreConfig).ConfigHash())
 		r = q.relay()
 	}
@@ -140,9 +140,9 @@ func TestChangeOfTheOrderingModeRepeatsNothingUncounted(t *testing.T) {
 	for _, fromTable := range []bool{false, true} {
 		t.Run(fmt.Sprint("from Table: ", fromTable), func(t *testing.T) {
 			q := newJournaledQueue(t)
-			q.orderWholeTable(fromTable)
+			q.orderOrdersTable(fromTable)
 			q.killWithEntry("a1 a2 b1")
-			q.orderWholeTable(!fromTable)
+			q.orderOrdersTable(!fromTable)
 			r := q.relay()
 			require.Equal(t, "a1 a2 b1", q.awaitDrain(r))
 			q.requireInDoubt(r, 3)
@@ -151,7 +151,7 @@ func TestChangeOfTheOrderingModeRepeatsNothingUncounted(t *testing.T) {
 			unlock := q.Lock("a3")
 			require.Equal(t, "a3", q.drain(r))
 			q.kill(r)
-			q.StoreConfig.Order.WholeTable = fromTable // The lock allows no other indexes.
+			q.StoreConfig.Order.OrdersTable = fromTable // The lock allows no other indexes.
 			r = q.relay()
 			require.Empty(t, q.drain(r))
 			q.requireInDoubt(r, 4) // The record of its new shard does not list the locked row.
@@ -166,7 +166,7 @@ func TestTableOrderRepeatsAnEntryOnlyUnderItsKeyColumn(t *testing.T) {
 	t.Parallel()
 	q := newJournaledQueue(t)
 	q.Exec("ALTER TABLE outbox ADD other_key text DEFAULT 'b'")
-	q.orderWholeTable(true)
+	q.orderOrdersTable(true)
 	r := q.killWithEntry("a1 b1")
 	repeat := q.awaitRepeat(r, "a1 b1")
 	require.Equal(t, repeat.Events[0].OrderKey(), repeat.Events[1].OrderKey())
@@ -181,7 +181,7 @@ func TestTableOrderRepublishesInTheOrderOfTheInserts(t *testing.T) {
 	t.Parallel()
 	q := newQueue(t)
 	q.StoreConfig.Retention = nil
-	q.orderWholeTable(true)
+	q.orderOrdersTable(true)
 	q.Insert("a1 b1 c1")
 	q.Exec("UPDATE outbox SET sent_at = now() - id * interval '1 minute'")
 	r := q.idleRelay()

@@ -109,7 +109,7 @@ func columnValues(m outbox.Mapping, shape outbox.Columns) Values {
 func (c Config) ordering(l Layout) Values {
 	m := c.Mapping
 	return Values{
-		"ByShard": m.ByShard(), "ByKey": c.Order.ByKey, "WholeTable": c.Order.WholeTable, "Halt": c.Order.Halt && m.Failed != "",
+		"ByShard": m.ByShard(), "ByKey": c.Order.ByKey, "OrdersTable": c.Order.OrdersTable, "Halt": c.Order.Halt && m.Failed != "",
 		"OrderIsIndexed": !MayOverflowIndex(l.Columns[m.Order()]),
 		"OrderIsInteger": isInteger(l.Columns[m.Order()]), "OrderIsPrimaryKey": m.Order() == m.ID && m.PartitionKey == "",
 		"Sequence": l.Sequence.Name, "SequenceOID": postgres.Literal(strconv.FormatUint(uint64(l.Sequence.OID), 10)),

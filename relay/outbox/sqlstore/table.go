@@ -103,7 +103,7 @@ func NewTable(db *postgres.DB, config Config, dialect Dialect, onChange func()) 
 	if config.Retention != nil {
 		deleted = config.Retention.Statuses
 	}
-	needsKey := config.Order.ByKey && !config.Order.WholeTable
+	needsKey := config.Order.ByKey && !config.Order.OrdersTable
 	if err := config.Mapping.Supports(needsKey, config.Order.ByPriority, deleted); err != nil {
 		return nil, err
 	}
@@ -241,9 +241,9 @@ type Order struct {
 	// With ByKey, an event is never claimed before an earlier unresolved event of its key. With Halt,
 	// an earlier event that has FAILED blocks it too.
 	ByKey, Halt bool
-	// WholeTable makes all rows count as one key, whatever keys their records have. It requires ByKey,
-	// and claims by shard.
-	WholeTable bool
+	// OrdersTable makes all rows count as one key, whatever keys their records have. It requires
+	// ByKey, and claims by shard.
+	OrdersTable bool
 	// ByPriority claims the larger priority first. OldestPercent of each claim still goes to the rows
 	// that have been due longest. ByPriority cannot be combined with ByKey.
 	ByPriority    bool

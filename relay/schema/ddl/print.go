@@ -158,7 +158,7 @@ func (changes Changes) ownSchemas() sqlstore.OwnSchemas {
 // baseIndexes returns the indexes that relays need without optional features such as ordering or
 // retention. They are always the first entries of StoreSQL().Indexes.
 func baseIndexes(o facts.Outbox) []sqlstore.Index {
-	o.Use = facts.Use{Order: sqlstore.Order{WholeTable: o.Use.Order.WholeTable}} // It changes the indexes, and adds none.
+	o.Use = facts.Use{Order: sqlstore.Order{OrdersTable: o.Use.Order.OrdersTable}} // It changes the indexes, and adds none.
 	return o.StoreSQL().Indexes(sqlstore.Layout{})
 }
 

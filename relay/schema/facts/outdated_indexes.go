@@ -58,7 +58,7 @@ func (f Facts) withOtherKeys(i Index) (others []Facts) {
 	var keys []string
 	if f.Mapping.ByShard() {
 		wholeTable := f
-		wholeTable.Use.Order.WholeTable = true
+		wholeTable.Use.Order.OrdersTable = true
 		others, keys = append(others, wholeTable), append(keys, "")
 	}
 	used := f.inputsOf(i.Keys[0])
@@ -68,9 +68,9 @@ func (f Facts) withOtherKeys(i Index) (others []Facts) {
 		}
 	}
 	for _, key := range keys {
-		if key != f.Mapping.Key || f.Use.Order.WholeTable {
+		if key != f.Mapping.Key || f.Use.Order.OrdersTable {
 			other := f
-			other.Mapping.Key, other.Layout.PlainKeys, other.Use.Order.WholeTable = key, !isHash(i.Keys[0]), false
+			other.Mapping.Key, other.Layout.PlainKeys, other.Use.Order.OrdersTable = key, !isHash(i.Keys[0]), false
 			others = append(others, other)
 		}
 	}

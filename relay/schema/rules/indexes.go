@@ -143,7 +143,7 @@ func limitingIndexes(ctx context.Context, db *facts.Session, f facts.Facts) (nam
 
 // VirtualKey warns if the event key is a virtual generated column, which each claim must compute.
 func VirtualKey(f facts.Facts) []Finding {
-	if !f.Use.Order.ByKey || f.Use.Order.WholeTable || f.Layout.Columns[f.Mapping.Key].Virtual == "" {
+	if !f.Use.Order.ByKey || f.Use.Order.OrdersTable || f.Layout.Columns[f.Mapping.Key].Virtual == "" {
 		return nil
 	}
 	return []Finding{{

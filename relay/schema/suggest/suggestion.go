@@ -54,7 +54,7 @@ func (s Suggestion) Open() []Entry {
 // WithOrdering returns the suggestion with the user's ordering, if its mode is Table. Otherwise it
 // adds a note about that mode, because a table does not show whether consumers need it.
 func (s Suggestion) WithOrdering(present settings.Ordering) Suggestion {
-	if present.Mode != settings.OrderTable {
+	if !present.OrdersTable() {
 		s.Notes = append(slices.Clip(s.Notes), "Do consumers rely on the order of different keys, "+
 			"as Debezium or a single poller keeps it? "+
 			"Relays keep it only with ordering.mode Table, which needs claims by shard: see docs/guides/ordering.md.")

@@ -35,7 +35,7 @@ FROM {{.Table}} AS o
 -- out, because on the indexes of mode Key each of them would cost a scan of the whole backlog.
 {{define "fromQueuedRows" -}}
 FROM {{.Table}} AS o
-        WHERE {{template "isQueued" .}}{{if .WholeTable}} AND s.shard = 0{{end}}
+        WHERE {{template "isQueued" .}}{{if .OrdersTable}} AND s.shard = 0{{end}}
           AND ({{.Shard}}, o.{{.Order}}) >= (s.shard, s.first)
           AND ({{.Shard}}, o.{{.Order}}) <= (s.shard, s.last)
           AND o.{{.Order}} <> ALL (@pending_removal::int8[])

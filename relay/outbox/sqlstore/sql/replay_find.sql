@@ -4,7 +4,7 @@ SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition
 FROM {{.Table}} AS o
 WHERE {{template "matchesReplay" .}}
   AND {{template "isNotReplayed" .}}
-{{- if or .SelectsWaiting (and .Republish .WholeTable)}}
+{{- if or .SelectsWaiting (and .Republish .OrdersTable)}}
 ORDER BY o.{{.Order}}
 {{- else}}
 ORDER BY o.{{.ReplayTime}}{{template "tieBreaker" .}}
