@@ -21,6 +21,9 @@ func (g *guesser) guessClaims(s state, id *Column) {
 	preset, why := settings.PresetQueue, "The table has no status, so it is claimed by shard."
 	if s.inRows() {
 		preset, why = settings.PresetRelayfleet, "Claims in rows, which keep a status up to date and wait for a due time."
+		if s.status != nil && !s.delays {
+			why += " For ExactlyOnce or ordering.mode Table, see docs/guides/existing-tables-recipes.md#a-table-with-a-status-column"
+		}
 		g.guessRowClaims(s)
 	} else {
 		g.guessShardClaims(s)
