@@ -65,6 +65,7 @@ nav:
 - Migrate:
   - guides/from-debezium.md
   - guides/existing-tables.md
+  - guides/existing-tables-recipes.md
   - guides/libraries.md
   - guides/claims-in-rows.md
 - Operate:
@@ -89,6 +90,7 @@ nav:
   - reference/chart-values.md
   - reference/uri-parameters.md
   - reference/presets.md
+  - reference/tables.md
   - reference/conditions.md
   - reference/findings.md
   - reference/messages.md

@@ -161,7 +161,8 @@ var (
 		Action: "Bypass the pooler, or switch it to session mode and restart the relays. " +
 			"If its mode [changed while relays were running](../guides/connections.md#a-pooler-that-changes-its-mode), " +
 			"also make it reopen its server connections.",
-		InRows: "You can also keep the pooler, and [set `database.pooling: Transaction`](#behind-a-pooler-in-transaction-mode).",
+		InRows: "You can also keep the pooler, and " +
+			"[set `database.pooling: Transaction`](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode).",
 	})
 	ReadOnly = define("ReadOnly", Row{
 		Dependency: Database, Severity: Blocking, Recovery: Outage, Reason: "DatabaseReadOnly",
@@ -208,7 +209,7 @@ var (
 		Action:  "Use the [mapping](../guides/existing-tables.md) that `relayfleet schema suggest` prints.",
 		InRows: "The preset is Queue but the table has the claim columns of another preset, or the reverse. " +
 			"Run `schema suggest`. " +
-			"Claiming such a table by shard has [further requirements](../reference/presets.md#tables-without-a-status-column).",
+			"Claiming such a table by shard has [further requirements](presets.md#tables-without-a-status-column).",
 	})
 	ColumnsMissing = define("ColumnsMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,

@@ -37,7 +37,7 @@ func TestFindingsOfClaimsInRowsAreCurrent(t *testing.T) {
 			fmt.Fprintf(&rows, "| %s | %s | %s |\n", r.Code, r.Severity, r.InRows)
 		}
 	}
-	requireCurrent(t, "../../docs/guides/claims-in-rows.md", `\| code \| severity \| with claims in rows \|\n.*\n((?:\|.*\n)+)`, rows.String())
+	requireCurrent(t, "../../docs/reference/findings.md", `\| code \| severity \| with claims in rows \|\n.*\n((?:\|.*\n)+)`, rows.String())
 }
 
 func TestMetricsPageListsEveryWarning(t *testing.T) {

@@ -143,13 +143,13 @@ var (
 	IndexLimitsKeys = define("IndexLimitsKeys", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "an index rejects the INSERT of a long key",
-		InRows:  "An index on the key itself rejects [long keys](#ordering).",
+		InRows:  "An index on the key itself rejects [long keys](../guides/claims-in-rows.md#ordering).",
 	})
 	RowsWithoutLease = define("RowsWithoutLease", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "some claimed rows have no lease, so no relay picks them up",
 		InRows: "Some claimed rows have no lease, so they are never claimed again. " +
-			"[Give them a lease](existing-tables.md#rows-that-the-old-publisher-had-claimed).",
+			"[Give them a lease](../guides/existing-tables-recipes.md#rows-that-the-old-publisher-had-claimed).",
 	})
 	RowsWithoutDueTime = define("RowsWithoutDueTime", Row{
 		Dependency: Schema, Severity: Warning,
@@ -182,7 +182,8 @@ var (
 			"if the key or the ordering mode has changed, relayfleet schema apply builds the right one",
 		Meaning: "An index has the expected name, but different columns or a different predicate. " +
 			"An equivalent index under another name is fine. " +
-			"`schema apply` replaces an index that was [built for another key or ordering mode](../guides/tables.md#change-the-key).",
+			"If the index was [built for another key or ordering mode](../guides/tables.md#change-the-key), " +
+			"`schema apply` builds a second one, and leaves it to you to drop the first.",
 	})
 	PlanUnsuitable = define("PlanUnsuitable", Row{
 		Dependency: Schema, Severity: Warning,

@@ -92,9 +92,14 @@ func TestExistingTables(t *testing.T) {
 		"marking up to a point": testMarkingUpToAPoint, "only SELECT": testReaderPublishesNothing, "content type": testStatedContentType,
 		"content type of bytes": testStatedContentTypeOfBytes,
 		"empty keys":            testEmptyKeys, "long key": testLongKey, "comparison": testComparisonBeforeTheSwitch,
+		"unmapped status": testUnmappedStatus, "unmapping a served status": testUnmappingAServedStatus,
+		"comparison with a copy": testComparisonWithACopy,
 	}
 	for _, columnType := range effort.EveryNth(4, []string{"bytea", "text", "json", "jsonb"}) {
 		tests["recipes for "+columnType] = func(u *user) { testRecipesTakeAnyPayload(u, columnType) }
+	}
+	for name, p := range oldPublishers {
+		tests["back to "+name] = p.testGoingBack
 	}
 	for _, s := range effort.EveryNth(8, shapes) {
 		tests[s.file] = s.test
