@@ -143,7 +143,7 @@ var (
 	IndexLimitsKeys = define("IndexLimitsKeys", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "an index rejects the INSERT of a long key",
-		InRows:  "An index on the key itself rejects [long keys](../guides/claims-in-rows.md#ordering).",
+		InRows:  "An index on the key itself rejects [long keys](presets.md#long-keys).",
 	})
 	RowsWithoutLease = define("RowsWithoutLease", Row{
 		Dependency: Schema, Severity: Warning,
