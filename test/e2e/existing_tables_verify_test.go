@@ -152,7 +152,11 @@ func (p pollersTable) compareInPod(t *testing.T, spec map[string]any) {
 
 	output, err := testStack.Kubectl.RunWithInput(t.Context(), manifest, strings.Fields(command)...)
 	require.NoError(t, err, output)
-	require.Contains(t, output, "no difference in 1 compared record")
+	verdict := "no difference in 1 compared record"
+	if p.statuses != nil { // The old publisher's code is not the mapped one, so no row counts as published.
+		verdict = "the check is incomplete: 1 compared record matches"
+	}
+	require.Contains(t, output, verdict)
 
 	manifest = strings.Replace(manifest, "key: aggregate_id", "key: event_id", 1)
 	output, err = testStack.Kubectl.RunWithInput(t.Context(), manifest, strings.Fields(command)...)
