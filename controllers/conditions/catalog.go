@@ -238,13 +238,15 @@ var Catalog = []Condition{
 			},
 			{
 				ReasonIndexesMissing, "True",
-				"Warning: an index that relays need is missing, invalid or different, so a large backlog can make their statements time out.",
+				"Warning: an index that relays need is missing, invalid or different, " +
+					"so a large backlog can make their statements time out.",
 				"Build the indexes with `relayfleet schema apply`, or with the SQL that `relayfleet schema check` prints. " +
 					"The warning clears within about five minutes.",
 			},
 			{
 				ReasonMarkUnconfirmed, "True",
-				"Warning: the mapping tells published rows by another mark than the table's indexes do, so new events may count as published.",
+				"Warning: the mapping tells published rows by another mark than the table's indexes do, " +
+					"so new events may count as published.",
 				"Correct `spec.mapping`, or [confirm the change](../guides/tables.md#change-what-marks-a-row-as-published).",
 			},
 			{ReasonNotReported, "Unknown", "No relay has checked the table yet.", "See [DatabaseReachable](#databasereachable)."},

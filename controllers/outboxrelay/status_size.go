@@ -53,7 +53,8 @@ func scheduling(pod *corev1.Pod) (at metav1.Time, obstacle string) {
 		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionTrue {
 			at = c.LastTransitionTime
 		} else if c.Type == corev1.PodScheduled {
-			obstacle = fmt.Sprintf("pod %q is not scheduled: %s", pod.Name, reconciling.Truncate(cmp.Or(c.Message, c.Reason), maxReasonLength))
+			reason := reconciling.Truncate(cmp.Or(c.Message, c.Reason), maxReasonLength)
+			obstacle = fmt.Sprintf("pod %q is not scheduled: %s", pod.Name, reason)
 		}
 	}
 	return at, obstacle

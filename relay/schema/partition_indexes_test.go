@@ -40,7 +40,7 @@ func TestIndexesOfPartitionsAreBuiltWithoutBlockingWriters(t *testing.T) {
 		applied <- err
 		close(isBuilding)
 	}()
-	statements := <-isBuilding
+	statements := []string{<-isBuilding}
 	database.Exec(t, d.Owner, "SET lock_timeout = '2s'") // A single try would wait for 3 s, and then fail.
 	for began := time.Now(); time.Since(began) < 3500*time.Millisecond; time.Sleep(50 * time.Millisecond) {
 		database.Exec(t, d.Owner, insert)
@@ -48,9 +48,9 @@ func TestIndexesOfPartitionsAreBuiltWithoutBlockingWriters(t *testing.T) {
 	database.Exec(t, open, "COMMIT")
 	require.NoError(t, <-applied)
 	for statement := range isBuilding {
-		statements += statement
+		statements = append(statements, statement)
 	}
-	require.NotRegexp(t, `CREATE INDEX "\w+" ON "`, statements)
+	require.NotRegexp(t, `CREATE INDEX "\w+" ON "`, strings.Join(statements, "\n"))
 	require.False(t, checkAll(t, checker).NoteIndexes(func(string) {}))
 }
 

@@ -165,7 +165,7 @@ func (h *editHistory) edit() {
 	case choice == 3:
 		m.failedAt = h.oneOf("", "faild_at", "processed_at", "touched_at")
 	default:
-		m.sentAt = h.oneOf("", "processed_at", "procesed_at", "is_done", "touched_at")
+		m.sentAt = h.oneOf("", "processed_at", "processd_at", "is_done", "touched_at")
 	}
 	h.write(m)
 }

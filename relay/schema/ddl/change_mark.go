@@ -16,7 +16,8 @@ import (
 // earlier marks over, and replaces their indexes. One transaction does the first and drops the
 // indexes, because they alone make commands refuse the new mark.
 func ChangeMark(ctx context.Context, db *facts.Session, f facts.Facts, earlier []facts.Mark) ([]string, error) {
-	statements := slices.Concat([]string{"SET lock_timeout = '3s';"}, AddColumns(f, slices.Sorted(maps.Keys(f.Planned))...), []string{"BEGIN;"})
+	additions := AddColumns(f, slices.Sorted(maps.Keys(f.Planned))...)
+	statements := slices.Concat([]string{"SET lock_timeout = '3s';"}, additions, []string{"BEGIN;"})
 	for _, m := range earlier {
 		if f.Mapping.ByShard() {
 			statements = append(statements, carryToShards(f, m)...)
@@ -32,7 +33,8 @@ func ChangeMark(ctx context.Context, db *facts.Session, f facts.Facts, earlier [
 			names, drops = append(names, outbox.Table{Schema: f.Table.Schema, Name: i.Name}.SQL()), append(drops, DropIndex(f, i.Name))
 		}
 	}
-	statements = append(statements, "-- The relays' indexes of the earlier mark.\nDROP INDEX "+strings.Join(names, ", ")+";", "COMMIT;", "RESET lock_timeout;")
+	statements = append(statements,
+		"-- The relays' indexes of the earlier mark.\nDROP INDEX "+strings.Join(names, ", ")+";", "COMMIT;", "RESET lock_timeout;")
 	if f.IsPlanned(f.Mapping.Sequence) { // Apply has to number the rows before it can build the indexes.
 		return statements, nil
 	}

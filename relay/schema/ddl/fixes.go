@@ -204,7 +204,8 @@ func createIndex(ctx context.Context, names *namer, f facts.Facts, w sqlstore.In
 	}
 	for _, p := range partitions {
 		partName := sqlstore.ObjectName(p.Table.Name, w.Name[strings.LastIndex(w.Name, "_"):])
-		build, part, err := reuseOrCreateIndex(ctx, names, p, sqlstore.Index{Name: partName, Create: createAs(f, w, quoted(partName), p.Table.SQL())})
+		wanted := sqlstore.Index{Name: partName, Create: createAs(f, w, quoted(partName), p.Table.SQL())}
+		build, part, err := reuseOrCreateIndex(ctx, names, p, wanted)
 		if err != nil {
 			return nil, "", err
 		}

@@ -139,7 +139,8 @@ func followsNoSentRow(f facts.Facts, inQuestion string) string {
 		}
 	}
 	isSent := f.Status() + " = " + literal(f.Mapping.Sent)
-	return fmt.Sprintf("NOT (SELECT %s FROM %s WHERE %[1]s OR %[3]s ORDER BY %s, 1 DESC LIMIT 1)", isSent, f.Target(), inQuestion, quoted(order))
+	return fmt.Sprintf("NOT (SELECT %[1]s FROM %[2]s WHERE %[1]s OR %[3]s ORDER BY %[4]s, 1 DESC LIMIT 1)",
+		isSent, f.Target(), inQuestion, quoted(order))
 }
 
 // isNotRepublished leaves out the rows that a replay has asked for again, which clears only the
@@ -156,8 +157,10 @@ func isNotRepublished(f facts.Facts, earlier facts.Mark, isConfirmed bool) strin
 		return ""
 	}
 	// The new names keep the audit table's columns from hiding those of the outbox.
-	return fmt.Sprintf("NOT EXISTS (SELECT FROM (SELECT id, replayed_at FROM %s WHERE outbox = %d::oid) AS r (relayfleet_id, relayfleet_time) "+
-		"WHERE relayfleet_id = %s::text AND relayfleet_time > %s)", f.Audit().SQL(), f.Relation.OID, quoted(f.Mapping.ID), since)
+	replays := fmt.Sprintf("(SELECT id, replayed_at FROM %s WHERE outbox = %d::oid) AS r (relayfleet_id, relayfleet_time)",
+		f.Audit().SQL(), f.Relation.OID)
+	return fmt.Sprintf("NOT EXISTS (SELECT FROM %s WHERE relayfleet_id = %s::text AND relayfleet_time > %s)",
+		replays, quoted(f.Mapping.ID), since)
 }
 
 func markDetails(prefix string, m facts.Mark) (details []string) {
