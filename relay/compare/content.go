@@ -192,7 +192,11 @@ func (c *comparison) addLacking(ctx context.Context, t *reading, rows []row, all
 	d := Difference{Part: PartTopic, Detail: "published rows have no record; the publisher sent them to another topic, " +
 		"with another value or not at all; topicFrom sets the route"}
 	for _, r := range rows {
-		if !r.isLacking || r.Rank >= covered || !c.isFor(t, r) {
+		if r.Rank >= covered || !c.isFor(t, r) {
+			continue
+		}
+		t.isSearched = t.isSearched && r.isTraceable
+		if !r.isLacking {
 			continue
 		}
 		ours, err := c.Kafka.Preview(c.configured.encode(ctx, r.Event), t.partitions)

@@ -19,6 +19,8 @@ type row struct {
 
 	// isLacking is set for a published row with a payload, until a record may be its own.
 	isLacking bool
+	// isTraceable is false for a row with an empty payload, whose record cannot be recognized.
+	isTraceable bool
 }
 
 // index finds rows by what a record holds of them. Rows with equal payloads are newest first.
@@ -38,7 +40,7 @@ const uuidDigits = 32
 // add indexes a row by its ids, and by its payload both as stored and as relays would encode it.
 func (x index) add(r *row, encoded []byte) {
 	if stored := fingerprint(r.Payload, nil); stored != empty {
-		r.isLacking = r.IsPublished
+		r.isLacking, r.isTraceable = r.IsPublished, true
 		if x.byFingerprint[stored] == nil {
 			x.payloads.add(r.Payload, r)
 		}

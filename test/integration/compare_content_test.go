@@ -136,6 +136,17 @@ func TestCompareSeeksNoMissingRowsBehindAnOpenTransaction(t *testing.T) {
 	require.Contains(t, output, `"complete": false`)
 }
 
+func TestCompareCannotSearchForRowsWithAnEmptyPayload(t *testing.T) {
+	t.Parallel()
+	p := newPolled(t, markedByFlag)
+	p.write(1, 9)
+	p.exec("UPDATE outboxevent SET payload = '{}' WHERE n % 3 = 0")
+	p.poll("payload", "n % 3 > 0")
+	output, err := p.runCommand("compare")
+	require.NoError(t, err, output)
+	require.Contains(t, output, "the check is incomplete: 6 compared records match")
+}
+
 func TestCompareFailsForATopicOfWhichNothingWasCompared(t *testing.T) {
 	t.Parallel()
 	p := newPolled(t, markedByFlag)
