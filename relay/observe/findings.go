@@ -16,6 +16,9 @@ func NoticeOfFindings(findings []schema.Finding) pipeline.SchemaChecked {
 	n := pipeline.SchemaChecked{Warnings: schema.Codes(findings, schema.Warning)}
 	for _, f := range findings {
 		n.Findings = append(n.Findings, problem.Problem{Code: f.Code, Details: f.Details})
+		if f.Index != "" {
+			n.MissingIndexes = append(n.MissingIndexes, f.Index)
+		}
 	}
 	return n
 }

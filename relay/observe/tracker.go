@@ -123,12 +123,7 @@ func (t *Tracker) updateState(notice pipeline.Notice) {
 			t.mu.newConnections = &health{n.Cause, time.Now()}
 		}
 	case pipeline.SchemaChecked:
-		t.mu.findings, t.mu.missingIndexes = n.Warnings, nil
-		for _, f := range n.Findings {
-			if f.Code.IsAboutNeededIndex() {
-				t.mu.missingIndexes = append(t.mu.missingIndexes, f.Details...)
-			}
-		}
+		t.mu.findings, t.mu.missingIndexes = n.Warnings, n.MissingIndexes
 	}
 }
 

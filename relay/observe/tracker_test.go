@@ -151,7 +151,7 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 	tracker.Observe(NoticeOfFindings(warnings(problem.IndexMissing, problem.IndexMissing)))
 	require.Equal(t, []problem.Code{problem.IndexMissing}, tracker.Report().Findings)
 	tracker.Observe(NoticeOfFindings([]schema.Finding{
-		{Code: problem.IndexDifferent, Details: []string{"outbox_due"}}, {Code: problem.VirtualKey, Details: []string{"key"}},
+		{Code: problem.IndexDifferent, Index: "outbox_due"}, {Code: problem.VirtualKey, Details: []string{"key"}},
 	}))
 	require.Equal(t, []string{"outbox_due"}, tracker.Report().MissingIndexes)
 	tracker.Observe(pipeline.SchemaChecked{})

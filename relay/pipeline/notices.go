@@ -109,6 +109,8 @@ type (
 		Findings []problem.Problem
 		// Warnings are the codes that the report lists.
 		Warnings []problem.Code
+		// MissingIndexes has the default names of the indexes that relays need and lack.
+		MissingIndexes []string
 	}
 	// OwnershipChecked follows each check of the table's ownership. It precedes the notice of the
 	// circuit breaker.

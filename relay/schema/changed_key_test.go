@@ -39,6 +39,7 @@ func requireIndexesReplaced(t *testing.T, d database.Database, use schema.Use, c
 		return schema.Codes(checkAll(t, ownerChecker(t, d, use)).Findings, schema.Warning)
 	}
 	require.Contains(t, warnings(), problem.IndexDifferent, d.Mapping.Key)
+	require.NotEmpty(t, find(checkAll(t, ownerChecker(t, d, use)), problem.IndexDifferent).Index)
 	built, drops := applyIndexes(t, d, use)
 	require.Equal(t, count, built, d.Mapping.Key)
 	require.Len(t, drops, count, d.Mapping.Key)

@@ -42,7 +42,7 @@ func isForOtherKey(ctx context.Context, db *Session, f Facts, i Index, wanted sq
 	}
 	for _, other := range f.withOtherKeys(i) {
 		for _, w := range other.StoreSQL().Indexes(other.Layout) {
-			if w.Name != wanted.Name {
+			if w.Name != wanted.Name || w.Create == wanted.Create { // Some indexes are the same for every key.
 				continue
 			}
 			if same, err := isEquivalent(ctx, db, other, i, w); same || err != nil {

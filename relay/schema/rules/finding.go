@@ -47,6 +47,8 @@ type Finding struct {
 	Advice  string `json:"advice"`
 	// Statements fix the problem, where SQL can. The table's owner runs them.
 	Statements []string `json:"statements,omitempty"`
+	// Index is the default name of the index that relays need, if the finding is about one.
+	Index string `json:"-"`
 
 	// additive says that Statements only add missing objects, so schema apply may run them.
 	additive bool

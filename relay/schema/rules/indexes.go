@@ -32,7 +32,7 @@ func Indexes(ctx context.Context, db *facts.Session, f facts.Facts) (found []Fin
 }
 
 func indexFinding(f facts.Facts, wanted sqlstore.Index, outdated, statements []string) Finding {
-	found := Finding{Severity: Warning, Details: []string{wanted.Name}, Statements: statements, additive: true}
+	found := Finding{Severity: Warning, Index: wanted.Name, Statements: statements, additive: true}
 	existing := f.IndexByDefaultName(wanted.Name)
 	switch name := quoted(existing.Name); {
 	case len(outdated) > 0:
