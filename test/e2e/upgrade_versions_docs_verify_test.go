@@ -6,11 +6,13 @@ package e2e
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/load"
 	"github.com/relayfleet/relayfleet/test/kit/releases"
 )
@@ -18,8 +20,8 @@ import (
 const journalImage = "localhost/relayfleet:" + releases.WithJournal
 
 // TestUpgradeFromJournalVersion starts with the last release that lacks v1beta1. Its pod template
-// is that of this version, so only a default that has become explicit could replace the relays of a
-// fleet that pins its image.
+// lacks only the variable for the namespace. A default that has become explicit must change nothing
+// else in a fleet that pins its image.
 func TestUpgradeFromJournalVersion(t *testing.T) {
 	needCluster(t)
 	source := buildVersion(t, releases.WithJournal, journalImage, "build -o bin/relayfleet-manager .; build -tags nomanager -o bin/relayfleet .")
@@ -32,11 +34,13 @@ func TestUpgradeFromJournalVersion(t *testing.T) {
 	}
 	u.awaitFleets(journalImage)
 
-	wanted := u.rolls(0)
-	wanted["plain"]++
-	u.run("upgrade/stop", "upgrade/manifest")
-	u.awaitFleets(releasedImage(t))
-	require.Equal(t, wanted, u.rolls(0))
+	pinnedTemplates := func() string {
+		return u.kubectl("get", "deployment", "pinned-relay", "pinned-with-preset-relay", "-o", "jsonpath={.items[*].spec.template}")
+	}
+	before := pinnedTemplates()
+	u.expectOneRoll(releasedImage(t), "upgrade/stop", "upgrade/manifest")
+	namespaceVariable := regexp.MustCompile(`,\{"name":"` + settings.NamespaceVariable + `".*?\}\}\}`)
+	require.Equal(t, before, namespaceVariable.ReplaceAllString(pinnedTemplates(), ""))
 	u.moveToV1beta1("Relayfleet")
 
 	u.kubectl("patch", "outboxrelay/pinned", "--type=merge", `--patch={"spec": {"destination": {"protect": true}}}`)
