@@ -245,7 +245,7 @@ var Catalog = []Condition{
 			},
 			{
 				ReasonMarkUnconfirmed, "True",
-				"Warning: the mapping tells published rows by another mark than the table's indexes do, " +
+				"Warning: the mapping and the table's indexes disagree about which rows are published, " +
 					"so new events may count as published.",
 				"Correct `spec.mapping`, or [confirm the change](../guides/tables.md#change-what-marks-a-row-as-published).",
 			},

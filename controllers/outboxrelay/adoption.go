@@ -41,7 +41,7 @@ func (r *reconciler) examinePods(ctx context.Context, s *relayScope) error {
 			s.hasAdoptedRelays, s.state.adoptedRelaysSeen = true, s.now
 		default:
 			_, obstacle := scheduling(pod)
-			s.unscheduledPod = max(s.unscheduledPod, obstacle)
+			s.schedulingObstacle = max(s.schedulingObstacle, obstacle)
 		}
 	}
 	return nil

@@ -85,8 +85,8 @@ type relayScope struct {
 	refused    bool
 	// foundSize is the Deployment's size at the start of the reconcile.
 	foundSize deploymentSize
-	// unscheduledPod says why a relay pod has no node, or is empty.
-	unscheduledPod string
+	// schedulingObstacle says why a relay pod has no node, or is empty.
+	schedulingObstacle string
 	// hasAdoptedRelays: the Deployment runs relays of an earlier resource of this name.
 	hasAdoptedRelays bool
 	// unmanagedPod names a relay pod that the resource's Deployment does not control.

@@ -37,7 +37,7 @@ func (s *relayScope) missingRelays(status *v1alpha1.OutboxRelayStatus) string {
 		s.recheckAfter = min(cmp.Or(s.recheckAfter, left), left)
 		return ""
 	}
-	cause := cmp.Or(children.PodsRefused(d), s.unscheduledPod, fmt.Sprintf("look at the pods of Deployment %q", d.Name))
+	cause := cmp.Or(children.PodsRefused(d), s.schedulingObstacle, fmt.Sprintf("look at the pods of Deployment %q", d.Name))
 	return fmt.Sprintf("only %d of %d relays are ready: %s", d.Status.ReadyReplicas, *d.Spec.Replicas, cause)
 }
 

@@ -15,7 +15,7 @@ import (
 // statusWithOneOfTwoRelays returns the status after a relay has been missing for that long.
 func statusWithOneOfTwoRelays(lasted time.Duration, change func(*relayScope)) (*relayScope, v1alpha1.OutboxRelayStatus) {
 	s := runningScope(func(*report.Report) {})
-	s.deployment.Spec.Replicas, s.unscheduledPod = new(int32(2)), "0/3 nodes are available"
+	s.deployment.Spec.Replicas, s.schedulingObstacle = new(int32(2)), "0/3 nodes are available"
 	change(s)
 	first := s.status(v1alpha1.OutboxRelayStatus{})
 	s.now = s.now.Add(lasted)
