@@ -18,7 +18,7 @@ var markMutations = []mutation{
 	},
 	{
 		"marks: SQL that carries no FAILED row over",
-		overlay.Change{File: "relay/schema/ddl/change_mark.go", Old: `stamp("", f.Mapping.FailedAt, earlier.FailedAt, wasFailed)`},
+		overlay.Change{File: "relay/schema/ddl/change_mark.go", Old: `FailedAt, wasFailed)`, New: `FailedAt, wasFailed+" AND false")`},
 		test{"relay/schema", "TestEveryRowKeepsItsStateThroughChangesOfTheMark"},
 	},
 }

@@ -112,7 +112,9 @@ func TestMarkFollowsRenames(t *testing.T) {
 	d := newQueue(t)
 	database.Exec(t, d.Owner, "ALTER TABLE outbox RENAME sent_at TO done_at; ALTER TABLE outbox RENAME TO events")
 	d.Table.Name = "events"
-	require.Contains(t, find(checkAll(t, ownerChecker(t, d, byShard)), problem.MarkChanged).Message, `from sentAt "done_at" to sentAt "sent_at"`)
+	changed := find(checkAll(t, ownerChecker(t, d, byShard)), problem.MarkChanged)
+	require.NotNil(t, changed)
+	require.Contains(t, changed.Message, `from sentAt "done_at" to sentAt "sent_at"`)
 	d.Mapping.SentAt = "done_at"
 	require.Nil(t, find(checkAll(t, ownerChecker(t, d, byShard)), problem.MarkChanged))
 }
