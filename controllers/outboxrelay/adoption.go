@@ -2,14 +2,12 @@ package outboxrelay
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -23,38 +21,10 @@ import (
 // 30 s until a relay takes over a free table, and the polls around them.
 const handoverWindow = 90 * time.Second
 
-// examinePods looks for three kinds of pods with this fleet's labels: those left by an earlier
-// OutboxRelay of the same name, those that run outside its Deployment, and those without a node.
-func (r *reconciler) examinePods(ctx context.Context, s *relayScope) error {
-	var list corev1.PodList
-	err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace),
-		client.MatchingLabels(resources.Selector(s.relay)), client.UnsafeDisableDeepCopy)
-	if err != nil {
-		return fmt.Errorf("list pods: %w", err)
-	}
-	for i := range list.Items {
-		switch pod := &list.Items[i]; {
-		case pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded:
-		case s.deployment == nil || metav1.GetControllerOfNoCopy(pod) == nil:
-			s.unmanagedPod = max(s.unmanagedPod, pod.Name) // max keeps the message stable, whatever the order of the list.
-		case !resources.IsCreatedFor(s.relay, pod.Labels) && pod.DeletionTimestamp == nil:
-			s.hasAdoptedRelays, s.state.adoptedRelaysSeen = true, s.now
-		default:
-			_, obstacle := scheduling(pod)
-			s.schedulingObstacle = max(s.schedulingObstacle, obstacle)
-		}
-	}
-	return nil
-}
-
 // isInHandover reports whether adopted relays ran recently. If another fleet seems to own the table
 // during that time, it is assumed to be those relays.
 func (s *relayScope) isInHandover() bool {
 	return s.now.Sub(s.state.adoptedRelaysSeen) < handoverWindow
-}
-
-func (s *relayScope) unmanagedPodMessage() string {
-	return fmt.Sprintf("relay pod %q is not controlled by this resource and may be publishing: delete the pod or its owner", s.unmanagedPod)
 }
 
 // adoptChildren adopts the resource's orphaned children. That includes those which this reconcile

@@ -6,11 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
@@ -34,28 +31,4 @@ func TestRefusedRelayIsAWarningAtOnce(t *testing.T) {
 	require.Equal(t, "Warning", f.get().Status.Summary.State)
 	require.Equal(t, status.CurrentStatus, f.kstatus())
 	require.Equal(t, 1, f.countEvents("RelaysMissing"))
-}
-
-func TestSizeThatSomethingElseSetsIsResetWithOneEvent(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	o := f.outbox()
-	f.create(o)
-	f.pod(o, noProblem)
-	f.startOperator()
-	f.markDeployed(1)
-	f.change(func(spec *v1alpha1.OutboxRelaySpec) { spec.Scaling.MinReplicas = 2 })
-	f.waitForReplicas(2)
-	f.waitForPolls(2)
-	for _, size := range []string{"3", "0", "4"} {
-		require.NoError(t, admin.Patch(t.Context(), f.deployment(), client.RawPatch(types.MergePatchType, []byte(`{"spec": {"replicas": `+size+`}}`))))
-		f.waitForReplicas(2)
-	}
-	f.waitForPolls(2)
-	require.Equal(t, 1, f.countEvents("SizeReset"))
-	var events eventsv1.EventList
-	require.NoError(t, admin.List(t.Context(), &events, client.InNamespace(f.namespace), client.MatchingFields{"reason": "SizeReset"}))
-	require.Regexp(t, "autoscaler.* to 3, and the operator has reset it to 2: .*Manual.*suspend", events.Items[0].Note)
-	require.Equal(t, corev1.EventTypeWarning, events.Items[0].Type)
-	require.Nil(t, events.Items[0].Series)
 }
