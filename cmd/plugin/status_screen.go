@@ -190,10 +190,18 @@ func wrapText(text string, width, height int) (lines []string) {
 	if len(lines) <= height {
 		return lines
 	}
+	// The rest is longer than one line. It is cut at a space, unless a single word fills the line.
 	rest := []rune(strings.Join(lines[height-1:], " "))
-	kept := min(len(rest), width-1)
 	if height == 1 {
-		return []string{string(rest[:kept]) + "…"}
+		end := width - 1
+		for i, r := range rest[:width] {
+			if r == ' ' {
+				end = i
+			}
+		}
+		return []string{string(rest[:end]) + "…"}
 	}
-	return append(lines[:height-1], "…"+string(rest[len(rest)-kept:]))
+	tail := rest[len(rest)-width:]
+	start := max(0, slices.Index(tail, ' ')) + 1
+	return append(lines[:height-1], "…"+string(tail[start:]))
 }

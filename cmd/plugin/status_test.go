@@ -210,6 +210,25 @@ func TestScreenKeepsBothEndsOfEveryMessage(t *testing.T) {
 	}
 }
 
+func TestTextIsShortenedAtAWordBoundary(t *testing.T) {
+	const text = "the relays cannot reach their database server"
+	for _, c := range []struct {
+		text          string
+		width, height int
+		want          string
+	}{
+		{text, 17, 1, "the relays…"},
+		{text, 18, 1, "the relays cannot…"},
+		{text, 15, 2, "the relays\n…server"},
+		{text, 16, 2, "the relays\n…database server"},
+		{text, len(text), 1, text},
+		{strings.Repeat("ü", 20), 5, 1, "üüüü…"},
+		{strings.Repeat("ü", 20), 5, 2, "üüüüü\n…üüüü"},
+	} {
+		assert.Equal(t, c.want, strings.Join(wrapText(c.text, c.width, c.height), "\n"))
+	}
+}
+
 func TestFleetStates(t *testing.T) {
 	set := func(words ...string) func(*v1alpha1.OutboxRelay) {
 		return func(r *v1alpha1.OutboxRelay) {
