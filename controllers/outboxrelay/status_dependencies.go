@@ -211,6 +211,9 @@ func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
 	health, flows := brokerHealth(s.observation), s.trackFlow(status)
 	topic := s.relay.Spec.EffectiveTopic()
 	wrong, unavailable := s.observation.WrongTopics(topic), s.observation.UnavailableTopics(topic)
+	if flows && s.isOrderedTableUnblocked() {
+		wrong = nil // A relay lists a wrong topic for up to retry.maxBackoffSeconds after its last row.
+	}
 	set := func(value metav1.ConditionStatus, message string) {
 		if s.relay.Spec.OrdersTable() { // No other topic or partition continues.
 			message = remedies.TableBlockedByTopics(slices.Concat(unavailable, wrong))

@@ -33,3 +33,32 @@ func TestFailingNewConnectionsAreAWarning(t *testing.T) {
 	messageWith(problem.OK, nil)
 	require.Equal(t, "Publishing RelaysRunning", headlineOf(status))
 }
+
+func TestCorrectedTopicNoLongerBlocksTheTable(t *testing.T) {
+	t.Parallel()
+	// The relay still lists the topic, as it does for minutes after the topic's last row has gone.
+	statusWith := func(mode string, backlog *report.Backlog) (headline, message string) {
+		s := runningScope(func(r *report.Report) {
+			r.RefusingTopics = []report.RefusingTopic{{Name: "ordres", Code: problem.TopicMissing}}
+			r.Publishing.Code, r.Rates.Published, r.Backlog = problem.OK, 100, backlog
+		})
+		s.relay.Spec.Ordering.Mode = mode
+		status := s.status(v1alpha1.OutboxRelayStatus{})
+		return headlineOf(status), meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBrokerReachable).Message
+	}
+	flowing := &report.Backlog{Eligible: 3, OldestEligibleAgeSeconds: 1, OldestUnsentAgeSeconds: 1}
+	headline, message := statusWith(v1alpha1.OrderingTable, flowing)
+	require.NotContains(t, message, "all events wait")
+	require.Equal(t, "Publishing RelaysRunning", headline)
+
+	for name, backlog := range map[string]*report.Backlog{
+		"blocked events":         {Blocked: 3},
+		"only the refused event": {OldestUnsentAgeSeconds: 10},
+		"no sample":              nil,
+	} {
+		_, message = statusWith(v1alpha1.OrderingTable, backlog)
+		require.Contains(t, message, "all events wait", name)
+	}
+	_, message = statusWith(v1alpha1.OrderingKey, flowing)
+	require.Contains(t, message, "ordres")
+}

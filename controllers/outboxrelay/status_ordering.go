@@ -64,6 +64,15 @@ func (s *relayScope) tableBlockage() (reason, message string) {
 	}
 }
 
+// isOrderedTableUnblocked reports whether the ordering mode is Table, and no event is blocked or
+// awaits a retry. A refused event with none behind it shows only in the age of the unsent events.
+func (s *relayScope) isOrderedTableUnblocked() bool {
+	sample, known := s.observation.Newest()
+	b := sample.Backlog
+	isBlocked := b.Blocked > 0 || b.OldestUnsentAgeSeconds > b.OldestEligibleAgeSeconds
+	return s.relay.Spec.OrdersTable() && known && !isBlocked
+}
+
 // setKeyOrderKept reports whether consumers get each key's events in order. They may not if the
 // ordering column does not always increase, or if added partitions have moved keys.
 func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
