@@ -196,8 +196,9 @@ func (s *relayScope) missingIndexes() string {
 	return "the relays lack indexes that they need (" + cmp.Or(strings.Join(slices.Compact(names), ", "), "see their log") + ")"
 }
 
-// blameMissingIndexes names them wherever the status says that statements fail, because a timeout
-// looks like any other refusal.
+// blameMissingIndexes names the missing indexes in each condition that says that statements fail,
+// because a timeout looks like any other refusal. It runs late, because several conditions can have
+// that reason, and they build their messages from different reports.
 func (s *relayScope) blameMissingIndexes(status *v1alpha1.OutboxRelayStatus) {
 	lack := s.missingIndexes()
 	for i, c := range status.Conditions {

@@ -39,7 +39,7 @@ func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 		return topicStep(relay)
 	case conditions.ReasonBacklogOverTarget, conditions.ReasonTooManyRows:
 		return catchUpStep(relay)
-	case string(problem.DatabaseFailed):
+	case string(problem.DatabaseFailed): // Statements may time out because an index is missing.
 		if hasReason(relay, v1alpha1.ConditionSchemaValid, conditions.ReasonIndexesMissing) {
 			return indexStep(relay)
 		}
