@@ -17,6 +17,11 @@ var markMutations = []mutation{
 		test{"relay/schema", "TestRelaysStopForAnotherMarkOnlyIfTheyWouldResendARow"},
 	},
 	{
+		"marks: relays that take every earlier mark for the INSERT's",
+		overlay.Change{File: changedMarkRule, Old: `" IS DISTINCT FROM "`, New: `" < "`},
+		test{"relay/schema", "TestTwoMarksStopRelaysUnlessTheInsertSetTheEarlierOne"},
+	},
+	{
 		"marks: SQL that carries no FAILED row over",
 		overlay.Change{File: "relay/schema/ddl/change_mark.go", Old: `FailedAt, wasFailed)`, New: `FailedAt, wasFailed+" AND false")`},
 		test{"relay/schema", "TestEveryRowKeepsItsStateThroughChangesOfTheMark"},

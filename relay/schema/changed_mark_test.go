@@ -135,6 +135,21 @@ func TestRelaysStopForAnotherMarkOnlyIfTheyWouldResendARow(t *testing.T) {
 		"old_sentAt_sent_at", "old_failedAt_failed_at", "new_sentAt_done_at", "new_failedAt_failed_at")
 }
 
+func TestTwoMarksStopRelaysUnlessTheInsertSetTheEarlierOne(t *testing.T) {
+	t.Parallel()
+	d := newQueue(t)
+	relay := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
+	require.NoError(t, relay.Check(t.Context()))
+	database.Exec(t, d.Owner, "ALTER TABLE outbox ADD done_at timestamp; GRANT ALL ON outbox TO "+d.Role)
+	index := database.Query[string](t, d.Owner, "SELECT pg_get_indexdef('outbox_shards'::regclass)")
+	database.Exec(t, d.Owner, strings.NewReplacer("sent_at", "done_at", "outbox_shards", "outbox_shards1").Replace(index))
+	database.Exec(t, d.Owner, threeEvents+"UPDATE outbox SET done_at = created_at AT TIME ZONE 'UTC'")
+	require.NoError(t, relay.Check(t.Context()))
+
+	database.Exec(t, d.Owner, "UPDATE outbox SET done_at = done_at + interval '1 microsecond' WHERE id = 2")
+	requireCode(t, relay.Check(t.Context()), problem.MarkChanged)
+}
+
 // Carried back, such a mark would cover every waiting row.
 func TestMarkThatRelaysCannotWriteGetsNoSQL(t *testing.T) {
 	t.Parallel()
