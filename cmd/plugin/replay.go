@@ -223,7 +223,8 @@ func (r *replayRun) run(ctx context.Context, relay client.ObjectKey) error {
 	counted, err := r.follow(ctx)
 	switch {
 	case counted.Stalled: // The user may need the log of its pod.
-		return fmt.Errorf("%w\nNo event was %s. OutboxReplay %s is kept, so that you can inspect it", err, r.words.done, r.key)
+		return fmt.Errorf("%w\nOnly the dry run has started, and no event was %s, so run this command again after the fix. "+
+			"OutboxReplay %s is kept, so that you can inspect it", err, r.words.done, r.key)
 	case err != nil:
 		return errors.Join(fmt.Errorf("the dry run has not finished, and no event was %s: %w", r.words.done, err), r.deleteDryRun(ctx))
 	}

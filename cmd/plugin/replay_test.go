@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -177,7 +178,9 @@ func TestStalledReplaySaysWhatToDo(t *testing.T) {
 			o.count(3)
 		}
 		o.report(execute, "AuditTableMissing", v1alpha1.OutboxReplayStatus{})
-		require.ErrorContains(t, c.wait(), "is Stalled (AuditTableMissing): the operator's\uFFFD message\nRun `relayfleet schema apply`")
+		err := c.wait()
+		require.ErrorContains(t, err, "is Stalled (AuditTableMissing): the operator's\uFFFD message\nRun `relayfleet schema apply`")
+		assert.Equal(t, !execute, strings.Contains(err.Error(), "run this command again"), "a dry run goes no further by itself")
 		assert.Len(t, o.replays(), 1)
 	}
 }
