@@ -17,9 +17,9 @@ var markMutations = []mutation{
 		test{"relay/schema", "TestRelaysStopForAnotherMarkOnlyIfTheyWouldResendARow"},
 	},
 	{
-		"marks: relays that take every earlier mark for the INSERT's",
-		overlay.Change{File: changedMarkRule, Old: `" IS DISTINCT FROM "`, New: `" < "`},
-		test{"relay/schema", "TestTwoMarksStopRelaysUnlessTheInsertSetTheEarlierOne"},
+		"marks: a search that reads the table's history",
+		overlay.Change{File: changedMarkRule, Old: `searches = splitByIndex(f, resent)`},
+		test{"relay/schema", "TestSearchForAResentRowReadsNoHistory"},
 	},
 	{
 		"marks: SQL that carries no FAILED row over",

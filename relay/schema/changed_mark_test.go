@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -135,19 +136,36 @@ func TestRelaysStopForAnotherMarkOnlyIfTheyWouldResendARow(t *testing.T) {
 		"old_sentAt_sent_at", "old_failedAt_failed_at", "new_sentAt_done_at", "new_failedAt_failed_at")
 }
 
-func TestTwoMarksStopRelaysUnlessTheInsertSetTheEarlierOne(t *testing.T) {
+// The check passes if this search times out, so it must not grow with the table's history.
+func TestSearchForAResentRowReadsNoHistory(t *testing.T) {
 	t.Parallel()
 	d := newQueue(t)
-	relay := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
-	require.NoError(t, relay.Check(t.Context()))
-	database.Exec(t, d.Owner, "ALTER TABLE outbox ADD done_at timestamp; GRANT ALL ON outbox TO "+d.Role)
+	require.NoError(t, checkOnce(t, d))
+	database.Exec(t, d.Owner, "ALTER TABLE outbox ADD done_at timestamptz; GRANT ALL ON outbox TO "+d.Role)
 	index := database.Query[string](t, d.Owner, "SELECT pg_get_indexdef('outbox_shards'::regclass)")
 	database.Exec(t, d.Owner, strings.NewReplacer("sent_at", "done_at", "outbox_shards", "outbox_shards1").Replace(index))
-	database.Exec(t, d.Owner, threeEvents+"UPDATE outbox SET done_at = created_at AT TIME ZONE 'UTC'")
-	require.NoError(t, relay.Check(t.Context()))
+	database.Exec(t, d.Owner, "INSERT INTO outbox (sent_at, done_at) SELECT now(), now() FROM generate_series(1, 5000); ANALYZE outbox")
+	require.NoError(t, checkOnce(t, d))
 
-	database.Exec(t, d.Owner, "UPDATE outbox SET done_at = done_at + interval '1 microsecond' WHERE id = 2")
-	requireCode(t, relay.Check(t.Context()), problem.MarkChanged)
+	// With a precision of seconds, the mark of a published row can equal its time of creation.
+	database.Exec(t, d.Owner, "INSERT INTO outbox (created_at, done_at) VALUES (now(), now())")
+	requireCode(t, checkOnce(t, d), problem.MarkChanged)
+	database.Exec(t, d.Owner, "UPDATE outbox SET next_attempt_at = now() WHERE id = 5001")
+	requireCode(t, checkOnce(t, d), problem.MarkChanged)
+	const rowsRead = "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables WHERE relname = 'outbox'"
+	require.Less(t, database.Query[int](t, d.Owner, rowsRead), 5000)
+}
+
+// checkOnce runs a relay's check, and waits until its sessions have ended, which reports their
+// statistics.
+func checkOnce(t *testing.T, d database.Database) error {
+	db := d.Open(t)
+	err := schema.New(db, d.Table, d.Mapping, byShard).Check(t.Context())
+	db.Close()
+	require.Eventually(t, func() bool {
+		return database.Query[bool](t, d.Owner, "SELECT NOT EXISTS (SELECT FROM pg_stat_activity WHERE usename = $1)", d.Role)
+	}, time.Minute, 10*time.Millisecond)
+	return err
 }
 
 // Carried back, such a mark would cover every waiting row.

@@ -79,18 +79,10 @@ func TestFleetsThatChangedTheirMarkGoOn(t *testing.T) {
 			u.renameIndexes(`^outbox_(\w+)1$`, `my_\1_index`)
 			requireTwoMappingsWork(u)
 		},
-		"indexes of a column that the INSERT fills": func(u *user) {
+		"indexes of a column that the application fills, once they are dropped": func(u *user) {
 			u.changeMarkAsEarlierBuildsDid()
 			u.configure(markedBySentAt)
 			u.sql("INSERT INTO outbox (payload, done_at) VALUES ('later', now())")
-			u.run(apply)
-			u.run(drain)
-			require.Equal(u.t, []string{"k old", "k new", "k later"}, u.records())
-		},
-		"indexes of a column that the application fills by its own clock": func(u *user) {
-			u.changeMarkAsEarlierBuildsDid()
-			u.configure(markedBySentAt)
-			u.sql("INSERT INTO outbox (payload, done_at) VALUES ('later', now() + interval '1 ms')")
 			require.Contains(u.t, u.refused(check), "MarkChanged", "the row looks like one that relays have published")
 			u.sql("DROP INDEX outbox_shards1, outbox_due1, outbox_delayed1, outbox_halted1, outbox_failed1")
 			u.run(drain)

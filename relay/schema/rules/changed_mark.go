@@ -117,10 +117,12 @@ func findResentRow(
 		resent := facts.And(waiting, f.Filter(), published, isNotRepublished(f, m, isConfirmed))
 		if hasNewValues {
 			resent = facts.And(resent, followsNoSentRow(f, facts.And(waiting, published)))
-		} else if isConfirmed {
-			resent = facts.And(resent, isNotMarkedByInsert(f, m))
 		}
-		found, err := facts.HasRow(ctx, db, f, resent)
+		searches := []string{resent}
+		if isConfirmed {
+			searches = splitByIndex(f, resent)
+		}
+		found, err := hasAnyRow(ctx, db, f, searches)
 		if isTimeout(err) && isConfirmed { // The search reads the backlog, and a long one must not stop a fleet.
 			continue
 		}
@@ -143,17 +145,6 @@ func followsNoSentRow(f facts.Facts, inQuestion string) string {
 	isSent := f.Status() + " = " + literal(f.Mapping.Sent)
 	return fmt.Sprintf("NOT (SELECT %[1]s FROM %[2]s WHERE %[1]s OR %[3]s ORDER BY %[4]s, 1 DESC LIMIT 1)",
 		isSent, f.Target(), inQuestion, quoted(order))
-}
-
-// isNotMarkedByInsert leaves out the rows whose earlier mark is their very time of creation,
-// because a relay marks a row in a later transaction. A fleet that once mapped a column which the
-// INSERT fills may still have its indexes.
-func isNotMarkedByInsert(f facts.Facts, earlier facts.Mark) string {
-	columns, created := f.Layout.Columns, f.Mapping.CreatedAt
-	if earlier.SentAt == "" || columns.IsFlag(earlier.SentAt) || created == "" || created == earlier.SentAt {
-		return ""
-	}
-	return columns.Time(earlier.SentAt) + " IS DISTINCT FROM " + columns.Time(created)
 }
 
 // isNotRepublished leaves out the rows that a replay has asked for again, which clears only the

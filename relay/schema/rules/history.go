@@ -241,19 +241,33 @@ func judgeColumn(ctx context.Context, db *facts.Session, f facts.Facts, c facts.
 	return marker{column: c, evidence: evidenceOf(c.Name, shape, values)}, err
 }
 
-// hasUnmarkedRow says whether a row that relays would publish meets the condition. It searches the
-// queued and the delayed rows of a table in use separately, because each state has its own index.
-// Relays have put the delayed rows of a served table there themselves, perhaps to republish them.
+// hasUnmarkedRow says whether a row that relays would publish meets the condition.
 func hasUnmarkedRow(ctx context.Context, db *facts.Session, f facts.Facts, condition string) (bool, error) {
-	condition = facts.And(f.Unmarked(), condition)
+	searches := splitByIndex(f, facts.And(f.Unmarked(), condition))
+	if f.IsServed() { // Relays have delayed the other rows themselves, perhaps to republish them.
+		searches = searches[:1]
+	}
+	return hasAnyRow(ctx, db, f, searches)
+}
+
+// splitByIndex turns a condition on waiting rows into one for the queued rows and one for the
+// delayed rows, if the table is in use by shard. Each state has its own index, and a search for
+// both would read the whole table.
+func splitByIndex(f facts.Facts, condition string) []string {
 	due := f.Mapping.NextAttemptAt
-	if f.IsUnused() || !f.Usable(due) {
-		return facts.HasRow(ctx, db, f, condition)
+	if !f.Mapping.ByShard() || f.IsUnused() || !f.Usable(due) {
+		return []string{condition}
 	}
-	if found, err := facts.HasRow(ctx, db, f, facts.And(condition, quoted(due)+" IS NULL")); found || err != nil || f.IsServed() {
-		return found, err
+	return []string{facts.And(condition, quoted(due)+" IS NULL"), facts.And(condition, quoted(due)+" IS NOT NULL")}
+}
+
+func hasAnyRow(ctx context.Context, db *facts.Session, f facts.Facts, conditions []string) (bool, error) {
+	for _, condition := range conditions {
+		if found, err := facts.HasRow(ctx, db, f, condition); found || err != nil {
+			return found, err
+		}
 	}
-	return facts.HasRow(ctx, db, f, facts.And(condition, quoted(due)+" IS NOT NULL"))
+	return false, nil
 }
 
 // isEnvelope says whether the payload or the headers are generated from the column.
