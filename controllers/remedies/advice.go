@@ -139,19 +139,21 @@ func missingColumns(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	return ""
 }
 
-// unmappedRecord explains why a provisioning Job has not added a column for a part of the record.
+// unmappedRecord explains why nothing adds a column that the application may fill under another
+// name.
 func unmappedRecord(spec *v1alpha1.OutboxRelaySpec, details []string) string {
-	var fields, candidates []string
+	var roles, fields, candidates []string
 	for _, detail := range details {
 		if name, isCandidate := strings.CutPrefix(detail, problem.DetailCandidatePrefix); isCandidate {
 			candidates = append(candidates, name)
 		} else if detail != problem.DetailRecordUnmapped {
-			fields = append(fields, strings.NewReplacer("_at", "At", "_type", "Type").Replace(detail))
+			roles, fields = append(roles, detail), append(fields, strings.NewReplacer("_at", "At", "_type", "Type").Replace(detail))
 		}
 	}
-	return fmt.Sprintf("table %s was not changed, because its columns%s may hold what the mapping looks for under another name: "+
-		`in spec.mapping.columns, set%s to the right column, or to "" if it is optional and there is none`,
-		TableName(spec), columnList(candidates), columnList(fields))
+	return fmt.Sprintf("table %s lacks columns%s, which are not added, because its columns%s may hold their values: "+
+		`in spec.mapping.columns, set%s to the right column, or to "" if it is optional and there is none. `+
+		"You can also add a missing column by hand",
+		TableName(spec), columnList(columnNames(spec, roles)), columnList(candidates), columnList(fields))
 }
 
 func mistypedSequenceOrFilter(spec *v1alpha1.OutboxRelaySpec, details []string) string {

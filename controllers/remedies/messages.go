@@ -50,6 +50,8 @@ func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) stri
 			return markerNames(details)
 		case "{markChange}":
 			return problem.MarkChange(details)
+		case "{movedTo}":
+			return problem.MovedTo(details)
 		case "{afterPublishing}":
 			return afterPublishing(spec)
 		case "{preset}":

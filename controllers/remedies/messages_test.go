@@ -105,6 +105,19 @@ func TestJobThatRefusesToInventColumnsNamesTheCandidates(t *testing.T) {
 	require.Regexp(t, `its columns AggregateId, mime_type may hold .* set contentType, key to the right column, or to ""`, remedy.Message)
 }
 
+func TestRefusedRepairsNameWhatWasRenamed(t *testing.T) {
+	t.Parallel()
+	spec := &v1alpha1.OutboxRelaySpec{}
+	spec.Mapping.Preset = v1alpha1.PresetLab
+	message := func(code problem.Code, details ...string) string {
+		return Provision(spec, report.ProvisionFailure{Step: report.StepTable, Code: code, Details: backlog.ClampDetails(details)}).Message
+	}
+	require.Regexp(t, "lacks columns aggregate_key, .* its columns record_key .* set key .* by hand",
+		message(problem.ColumnsMissing, problem.DetailRecordUnmapped, "key", "candidate_record_key"))
+	require.Regexp(t, `moved to "shop.events", .* schema print`, message(problem.TableMissing, problem.MovedTableDetails("shop", "events")...))
+	require.Contains(t, message(problem.TableMissing, problem.MovedTableDetails("shop", "my events")...), "renamed or moved, so")
+}
+
 func TestMissingColumnsHaveTheirMappedNames(t *testing.T) {
 	t.Parallel()
 	spec := &v1alpha1.OutboxRelaySpec{}

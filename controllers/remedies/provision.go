@@ -31,7 +31,8 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 		row := d.Row(f.Code)
 		return Remedy{row.Reason, row.Recovery, Message(row, spec, f.Details)}
 	}
-	isOutboxMissing := f.Code == problem.TableMissing && !slices.Contains(f.Details, problem.DetailCrashes)
+	hasOwnMessage := slices.Contains(f.Details, problem.DetailCrashes) || slices.Contains(f.Details, problem.DetailMoved)
+	isOutboxMissing := f.Code == problem.TableMissing && !hasOwnMessage
 	// DatabaseFailed is the catch-all for failed statements, not for failed connections.
 	isConnectionProblem := problem.Database.Has(f.Code) && f.Code != problem.DatabaseFailed
 	switch {

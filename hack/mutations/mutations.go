@@ -31,7 +31,7 @@ const (
 func every(name string) test { return test{store, "TestStore/Relayfleet/" + name} }
 
 var mutations = slices.Concat(
-	tableOrderMutations, markMutations,
+	tableOrderMutations, markMutations, migrationMutations,
 	rowMutations, shardMutations, wakeUpMutations, settleMutations, badRowMutations, brokerMutations, checkMutations,
 	auditMutations, journalMutations, roundTripMutations, destinationMutations, oneClusterMutations, repairMutations,
 	peekMutations, spareMutations, statusMutations,

@@ -188,6 +188,8 @@ var (
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {table} does not exist: create it, correct spec.table (views are not supported), or grant USAGE on its schema",
 		Variants: []Variant{
+			{DetailMoved, "table {table} has been renamed or moved{movedTo}, so no new one is created: correct spec.table. " +
+				"For a fresh table instead, run the CREATE TABLE that relayfleet schema print shows, and then schema apply"},
 			{DetailCrashes, "the table relayfleet_crashes is missing for table {table}. " +
 				"If it used to exist, an ORM's migration has probably dropped it: " +
 				"run relayfleet schema apply --own-schema --role ROLE to create it in a schema that ORMs leave alone"},

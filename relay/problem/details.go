@@ -36,6 +36,8 @@ const (
 	DetailCrashes = "crashes"
 	// DetailJournal: the problem is with the table relayfleet_journal.
 	DetailJournal = "journal"
+	// DetailMoved marks a TableMissing whose table exists under another name or in another schema.
+	DetailMoved = "moved"
 	// DetailMarkLost marks a ColumnsMissing of a served table that has lost its column sentAt.
 	DetailMarkLost = "markLost"
 	// These prefixes begin the details of MarkChanged. A setting and its value follow them, as in
@@ -102,6 +104,27 @@ func MarkChange(details []string) string {
 		return cmp.Or(strings.Join(settings, ", "), "another mark")
 	}
 	return ", from " + describe(DetailOldMarkPrefix, DetailNewMarkPrefix) + " to " + describe(DetailNewMarkPrefix, DetailOldMarkPrefix)
+}
+
+const schemaPrefix, tablePrefix = "schema_", "table_"
+
+// MovedTableDetails returns the details of a TableMissing whose table has got the given name.
+func MovedTableDetails(schema, table string) []string {
+	return []string{DetailMoved, schemaPrefix + schema, tablePrefix + table}
+}
+
+// MovedTo turns those details into text such as ` to "public.events"`. It is empty if the operator
+// has left a name out, as it does for one with special characters.
+func MovedTo(details []string) string {
+	var names []string
+	for _, prefix := range []string{schemaPrefix, tablePrefix} {
+		at := slices.IndexFunc(details, func(detail string) bool { return strings.HasPrefix(detail, prefix) })
+		if at < 0 {
+			return ""
+		}
+		names = append(names, strings.TrimPrefix(details[at], prefix))
+	}
+	return " to " + strconv.Quote(strings.Join(names, "."))
 }
 
 // MaxSessions bounds the database sessions that one list of details names.

@@ -143,7 +143,7 @@ func testOtherRepairsStayAutomatic(u *user) {
 		{"", dropMark + addWaitingEvent, apply},
 		{keepRows, dropMark, apply}, // The table is empty.
 		{keepRows, dropOtherColumns + addWaitingEvent, provision},
-		{keepRows, "ALTER TABLE outbox DROP key", apply},
+		{keepRows, "ALTER TABLE outbox DROP key, DROP event_type", apply},
 	} {
 		u.configure(repair.settings)
 		u.sql(repair.migration)

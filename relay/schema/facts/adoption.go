@@ -1,12 +1,8 @@
 package facts
 
 import (
-	"slices"
-
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // These states say how far relays have come in adopting an existing table. They matter because
@@ -50,32 +46,8 @@ func (f Facts) IsServed() bool {
 // IsServed, it also works for claims in rows, and after a migration has dropped the crash table.
 // The user's choice counts too, because relays do not overwrite that record.
 func (f Facts) WasServed() bool {
-	hasLostRecord := f.HasLostColumn && f.Adoption.State == ""
+	hasLostRecord := f.Losses.HasLostColumn() && f.Adoption.State == ""
 	return f.IsServed() || f.Adoption.IsChosen() || hasLostRecord
-}
-
-// MissingRecordParts returns the roles of the Kafka record's parts, such as "key", for which Apply
-// could add a column to a table that relays have not served.
-func (f Facts) MissingRecordParts() (roles []string) {
-	if f.WasServed() {
-		return nil
-	}
-	parts := []string{"key", "topic", "headers", "content_type"}
-	if f.Use.Preset != string(settings.PresetDebezium) { // Its records have no header created-at.
-		parts = append(parts, "created_at")
-	}
-	for _, mapped := range f.Mapping.MappedColumns() {
-		if f.IsPlanned(mapped.Column) && slices.Contains(parts, mapped.Role) {
-			roles = append(roles, mapped.Role)
-		}
-	}
-	return roles
-}
-
-// MayBeKey says whether an application may keep its keys in a column of this type. That includes
-// two types which relays read only through a generated column.
-func MayBeKey(columnType string) bool {
-	return slices.Contains(outbox.SupportedTypes("key"), columnType) || columnType == "numeric" || columnType == "citext"
 }
 
 // IsUnused says whether there is no sign that relays have used the table. Checks must then not scan

@@ -31,9 +31,8 @@ type Definition struct {
 	Constraints []Constraint
 	// InvalidFilterValues are the values of the mapping's filter that the column's type refuses.
 	InvalidFilterValues []string
-	// HasLostColumn says that the table has been prepared for relays, and has had a column dropped. It
-	// is read only if a column is missing, or for Apply.
-	HasLostColumn bool
+	// Losses are read only if a column is missing, or for Apply.
+	Losses Losses
 
 	// WithoutReplicaIdentity, UpdateRules and Adoption are read only for claims by shard.
 	WithoutReplicaIdentity []PublishedTable
@@ -45,6 +44,8 @@ type Definition struct {
 type Column struct {
 	Name, Type          string
 	Generated, Identity bool
+	// HasSequence says that a sequence fills the column, as its identity or its default.
+	HasSequence bool
 	// Default is the expression of the default or of a generated column, or empty.
 	Default string `db:"default_value"`
 }
@@ -104,7 +105,7 @@ func ReadDefinition(ctx context.Context, db *Session, f Facts) (_ Facts, err err
 	}
 	f = WithPlannedColumns(f)
 	if len(f.Planned) > 0 || f.Caller.IsOwner {
-		f.HasLostColumn, err = db.QueryBool(ctx, f.Render("check_lost_column", nil), f.TableOID())
+		f.Losses, err = QueryRow[Losses](ctx, db, f.Render("check_lost_column", nil), f.TableOID())
 		if err != nil {
 			return f, err
 		}
@@ -246,7 +247,7 @@ func WithPlannedColumns(f Facts) Facts {
 		c, isAddable := AddableColumns[mapped.Role]
 		switch {
 		case f.HasColumn(mapped.Column):
-		case !isAddable || (mapped.Role == "sequence" && !f.CanAddNumber()):
+		case !isAddable, IsGeneratedByRecipe(mapped), mapped.Role == "sequence" && !f.CanAddNumber():
 			// The column is missing and cannot be added automatically, so the user must provide it.
 			needsContent = append(needsContent, mapped.Column)
 		case m.ByShard() && slices.Contains(outbox.WrittenColumns(m), mapped.Column): // A new row must have NULL in a state column.

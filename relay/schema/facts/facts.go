@@ -47,7 +47,7 @@ type Facts struct {
 	// Definition holds the columns, indexes and constraints. ReadDefinition fills it.
 	Definition
 
-	// SuggestedColumns are the columns that schema suggest would take for MissingRecordParts, by
+	// SuggestedColumns are the columns that schema suggest would take for MissingInputs, by
 	// role. Package suggest reads them.
 	SuggestedColumns map[string]string
 

@@ -46,8 +46,8 @@ func Statements(f Facts) []postgres.Statement {
 var (
 	sentOnlyInRows  = []string{"check_allowed_states"}
 	sentOnlyByShard = []string{
-		"apply_count", "check_adoption", "check_column_values", "check_journal_lockers", "check_journal_locks", "check_replica_identity",
-		"check_shard_locks", "check_unset_sent_times", "check_update_rules",
+		"apply_count", "check_adoption", "check_column_values", "check_journal_lockers", "check_journal_locks", "check_moved_table",
+		"check_replica_identity", "check_shard_locks", "check_unset_sent_times", "check_update_rules",
 	}
 )
 

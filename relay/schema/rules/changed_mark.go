@@ -74,7 +74,7 @@ func canReadMark(f facts.Facts) bool { return f.AllUsable() && len(f.InvalidStat
 // such as created_at, and the way back would carry it over to every waiting row.
 func canWriteMark(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
 	switch {
-	case !canReadMark(f):
+	case !canReadMark(f), len(inputCandidates(f)) > 0: // The SQL adds the missing columns.
 		return false, nil
 	case f.Mapping.ByShard():
 		return len(StateColumns(f)) == 0, nil

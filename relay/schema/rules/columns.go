@@ -38,11 +38,16 @@ func judgeMissing(ctx context.Context, db *facts.Session, f facts.Facts, found F
 	if isLost, err := hasLostMark(ctx, db, f); isLost || err != nil {
 		return adviseLostMark(f, found), err
 	}
-	candidates := recordCandidates(f)
-	if len(candidates) > 0 && f.Caller.IsOwner {
+	candidates := inputCandidates(f)
+	isForStatus := f.Caller.IsOwner || (f.Caller.IsRelay && f.WasComplete())
+	if len(candidates) > 0 && isForStatus {
 		found.Details = candidateDetails(f, candidates)
 	}
-	return withNumber(ctx, db, f, adviseMissing(f, found, candidates))
+	found = adviseMissing(f, found, candidates)
+	if len(candidates["sequence"]) > 0 {
+		return found, nil
+	}
+	return withNumber(ctx, db, f, found)
 }
 
 func adviseMissing(f facts.Facts, found Finding, candidates map[string][]string) Finding {
@@ -52,7 +57,13 @@ func adviseMissing(f facts.Facts, found Finding, candidates map[string][]string)
 			continue
 		}
 		if names := candidates[mapped.Role]; len(names) > 0 {
-			advice = append(advice, adviseCandidates(f.Mapping, mapped, names))
+			advice = append(advice, adviseCandidates(f, mapped, names))
+			continue
+		}
+		if facts.IsGeneratedByRecipe(mapped) {
+			requiredRoles = append(requiredRoles, mapped.Role)
+			advice = append(advice, fmt.Sprintf("schema apply does not add %s, because that name is for a generated column: "+
+				"add it with its expression, or correct mapping.%s", quoted(mapped.Column), outbox.SettingOf(mapped.Role)))
 			continue
 		}
 		if !f.IsPlanned(mapped.Column) {
@@ -81,10 +92,10 @@ func adviseMissing(f facts.Facts, found Finding, candidates map[string][]string)
 		advice = append(advice, "to do without a column, set "+list(optional))
 	}
 	found.Advice, found.Statements = strings.Join(advice, "; "), ddl.AddColumns(f, added...)
-	if f.Caller.IsOwner && len(required) > 0 && len(candidates) == 0 { // Name only the columns that stop Apply.
+	if f.Caller.IsOwner && len(requiredRoles) > 0 && len(candidates) == 0 { // Name only the columns that stop Apply.
 		found.Details = ddl.Distinct(requiredRoles)
 	}
-	found.additive = len(required) == 0 && len(candidates) == 0
+	found.additive = len(requiredRoles) == 0 && len(candidates) == 0
 	return found
 }
 

@@ -25,7 +25,7 @@ func hasLostMark(ctx context.Context, db *facts.Session, f facts.Facts) (bool, e
 // A table that comes from claims in rows never had that record.
 func hasLostChoice(f facts.Facts) bool {
 	hasRecord := f.Adoption.State != "" || f.IsServed()
-	return f.HasLostColumn && !hasRecord && fittingPresetInRows(f) == ""
+	return f.Losses.HasLostColumn() && !hasRecord && fittingPresetInRows(f) == ""
 }
 
 // adviseLostMark replaces the fix for missing columns. Its SQL is part of the advice, because it

@@ -15,18 +15,22 @@ import (
 // The rules in this file compare the application's columns with what reaches a Kafka record.
 // Published rows are deleted by default, so whatever the record leaves out is lost.
 
-// recordCandidates finds the parts of the record whose mapped column is missing, although the
-// application may store them under another name. It returns those existing columns by role. Apply
-// must not add an empty column in their place.
-func recordCandidates(f facts.Facts) map[string][]string {
+// inputCandidates finds the mapped columns that are missing, although the application may fill them
+// under another name. It returns those existing columns by role. Apply must not add an empty column
+// in their place.
+func inputCandidates(f facts.Facts) map[string][]string {
 	candidates := map[string][]string{}
-	for _, role := range f.MissingRecordParts() {
+	for _, role := range f.MissingInputs() {
 		var names []string
 		if suggested := f.SuggestedColumns[role]; suggested != "" {
 			names = append(names, suggested)
 		}
-		if role == "key" {
-			names = append(names, possibleKeys(f)...)
+		if role == "key" || f.WasComplete() { // A key or a renamed column can have any name.
+			for _, c := range f.Columns {
+				if fitsRole(f, c, role) && isAvailable(f, c.Name, role) {
+					names = append(names, c.Name)
+				}
+			}
 		}
 		if len(names) > 0 {
 			candidates[role] = ddl.Distinct(names)
@@ -35,42 +39,61 @@ func recordCandidates(f facts.Facts) map[string][]string {
 	return candidates
 }
 
-// possibleKeys returns the unmapped columns whose type a key could have.
-func possibleKeys(f facts.Facts) (names []string) {
-	for _, c := range f.UnmappedColumns() {
-		if facts.MayBeKey(f.Layout.Columns[c.Name].Type) {
-			names = append(names, c.Name)
-		}
+// fitsRole says whether the column's type suits the role.
+func fitsRole(f facts.Facts, c facts.Column, role string) bool {
+	switch columnType := f.Layout.Columns[c.Name].Type; role {
+	case "sequence":
+		return c.HasSequence
+	case "key":
+		return facts.MayBeKey(columnType)
+	default:
+		return slices.Contains(outbox.SupportedTypes(role), columnType)
 	}
-	return names
 }
 
-func adviseCandidates(m outbox.Mapping, mapped settings.MappedColumn, candidates []string) string {
-	alternative := `to ""`
-	if !isOptional(m, mapped.Role) {
-		alternative = "add " + quoted(mapped.Column) + " yourself"
+// sharedRoles often use a column that has another role too, as a header that repeats the key does.
+var sharedRoles = []string{"header", "filter", "partition_key", "topic_part"}
+
+// isAvailable says whether the existing column has no purpose that rules the role out.
+func isAvailable(f facts.Facts, name, role string) bool {
+	if f.WasComplete() && name == settings.Preset(f.Use.Preset).Mapping().Priority { // It is mapped only while priorities are enabled.
+		return role == "priority" && f.HasColumn(name)
 	}
-	return fmt.Sprintf("schema apply does not add %s, because the application may keep that value in %s: "+
-		"set mapping.%s to the right column, or %s",
-		quoted(mapped.Column), quotedList(candidates), outbox.SettingOf(mapped.Role), alternative)
+	mayBeTypo := f.WasComplete() && !f.MayHaveDroppedAllMissing()
+	return f.Usable(name) && !slices.ContainsFunc(f.Mapping.MappedColumns(), func(mapped settings.MappedColumn) bool {
+		mayShare := mayBeTypo && slices.Contains(sharedRoles, mapped.Role)
+		return mapped.Column == name && !mayShare
+	})
+}
+
+func adviseCandidates(f facts.Facts, mapped settings.MappedColumn, candidates []string) string {
+	omit := ""
+	if isOptional(f.Mapping, mapped.Role) {
+		omit = ` or to "",`
+	}
+	return fmt.Sprintf("schema apply does not add %[1]s, because the application may keep that value in %[2]s: "+
+		"set mapping.%[3]s to the right column,%[4]s or add %[1]s yourself if no column holds it",
+		quoted(mapped.Column), quotedList(candidates), outbox.SettingOf(mapped.Role), omit)
 }
 
 // candidateDetails lists the roles that the user must map and their candidates, so that the status
-// can name both when a provisioning Job refuses the table.
+// can name both. It names only the first candidates, because a report is limited in size.
 func candidateDetails(f facts.Facts, candidates map[string][]string) []string {
+	const maxNamed = 12
 	var roles, columns []string
-	for _, role := range f.MissingRecordParts() {
+	for _, role := range f.MissingInputs() {
 		for _, name := range candidates[role] {
 			roles, columns = append(roles, role), append(columns, problem.DetailCandidatePrefix+name)
 		}
 	}
-	return slices.Concat([]string{problem.DetailRecordUnmapped}, slices.Compact(roles), columns)
+	columns = ddl.Distinct(columns)
+	return slices.Concat([]string{problem.DetailRecordUnmapped}, slices.Compact(roles), columns[:min(len(columns), maxNamed)])
 }
 
 // UnpublishedColumns lists the application's columns that reach no record.
 func UnpublishedColumns(f facts.Facts) (names []string) {
 	for _, c := range f.Columns {
-		isOwn := strings.HasPrefix(c.Name, "relay_") || c.Name == settings.Preset(f.Use.Preset).Mapping().Priority
+		isOwn := strings.HasPrefix(c.Name, facts.OwnPrefix) || c.Name == settings.Preset(f.Use.Preset).Mapping().Priority
 		isUsed := slices.ContainsFunc(f.Mapping.MappedColumns(), func(mapped settings.MappedColumn) bool {
 			onlySelectsRows := mapped.Role == "filter" || mapped.Role == "partition_key"
 			return !onlySelectsRows && (mapped.Column == c.Name || isGeneratedFrom(f, mapped.Column, c.Name))

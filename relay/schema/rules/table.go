@@ -13,14 +13,18 @@ import (
 )
 
 // MissingTable blocks if the table does not exist. The finding says which other object has its
-// name, or how to create it. payload is the type of a new table's payload, or empty for that of the
-// preset.
+// name, where the table has gone, or how to create it. payload is the type of a new table's
+// payload, or empty for that of the preset.
 func MissingTable(payload string) Query {
 	return func(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 		if f.Exists() {
 			return nil, nil
 		}
 		holder, err := facts.LookUpName(ctx, db, f.Table)
+		if err != nil {
+			return nil, err
+		}
+		moved, wasMoved, err := facts.FindMovedTable(ctx, db, f)
 		if err != nil {
 			return nil, err
 		}
@@ -36,6 +40,11 @@ func MissingTable(payload string) Query {
 			if len(holder.Reads) > 0 {
 				found.Advice = "name the table behind it: " + list(holder.Reads)
 			}
+		case wasMoved:
+			found.Details = problem.MovedTableDetails(moved.Schema, moved.Name)
+			found.Message += ": the table that relays have served under that name has become " + moved.SQL()
+			found.Advice = "name that table in the settings. " +
+				"For a fresh table instead, run the CREATE TABLE that schema print shows, and then schema apply"
 		case len(f.ChangedRoles()) == 0:
 			found.Statements, found.newSequence, err = ddl.CreatePreset(ctx, db, f, payload)
 			if err != nil {

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
-// ownPrefix starts the name of each column that is added for relays. It keeps them apart from the
-// application's, also when a table is read again.
-const ownPrefix = "relay_"
+const ownPrefix = facts.OwnPrefix
 
 func (c *Column) isOwn() bool { return strings.HasPrefix(c.Name, ownPrefix) }
 

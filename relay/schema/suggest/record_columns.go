@@ -7,11 +7,12 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
-// ReadRecordColumns is the stage of a schema check that fills Facts.SuggestedColumns. Relays skip
-// it, because they add no column, and would sample the table every few seconds.
+// ReadRecordColumns is the stage of a schema check that fills Facts.SuggestedColumns at a first
+// takeover. Relays skip it, because they add no column, and would sample the table every few
+// seconds.
 func ReadRecordColumns(ctx context.Context, db *facts.Session, f facts.Facts) (facts.Facts, error) {
-	roles := f.MissingRecordParts()
-	if len(roles) == 0 || f.Caller.IsRelay {
+	roles := f.MissingInputs()
+	if len(roles) == 0 || f.Caller.IsRelay || f.WasComplete() {
 		return f, nil
 	}
 	table, err := Read(ctx, db.Pool(), f.Table.SQL())

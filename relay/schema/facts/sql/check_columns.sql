@@ -4,6 +4,7 @@ SELECT a.attname::text AS name,
        format_type(a.atttypid, a.atttypmod) AS type,
        a.attgenerated <> '' AS generated,
        a.attidentity = 'a' AS identity,
+       a.attidentity <> '' OR COALESCE(pg_get_expr(d.adbin, d.adrelid), '') LIKE 'nextval(%' AS has_sequence,
        regexp_replace(COALESCE(pg_get_expr(d.adbin, d.adrelid), pg_get_expr(t.typdefaultbin, 0), ''), '^[(]*NULL::.*', '') AS default_value
 FROM pg_attribute AS a
 JOIN pg_type AS t ON t.oid = a.atttypid

@@ -1,0 +1,24 @@
+package main
+
+import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
+
+const migrationFacts, columnRepairTest = "relay/schema/facts/migrations.go", "TestRepairAddsOnlyColumnsThatCannotHaveBeenRenamed"
+
+// migrationMutations are the defects of repairs after a migration (I17).
+var migrationMutations = []mutation{
+	{
+		"migrations: a repair that guards only the key",
+		overlay.Change{File: "relay/schema/rules/record.go", Old: `role == "key" || f.WasComplete()`, New: `role == "key"`},
+		test{"relay/schema", columnRepairTest + "/topic"},
+	},
+	{
+		"migrations: a rename that hides behind dropped state columns",
+		overlay.Change{File: migrationFacts, Old: ` && f.MayHaveDroppedAllMissing()`},
+		test{"relay/schema", columnRepairTest + "/stripped and renamed"},
+	},
+	{
+		"migrations: any table with the recorded OID counts as the outbox",
+		overlay.Change{File: migrationFacts, Old: `f.hasRelayIndexes(), err`, New: `true, err`},
+		test{"relay/schema", "TestRepairCreatesNoTableInPlaceOfARenamedOne"},
+	},
+}

@@ -1,0 +1,110 @@
+package facts
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// This file has the evidence on whether a missing column or table was dropped, so that Apply may
+// restore it, or may exist under another name (guarantee I17).
+
+// OwnPrefix starts the name of each column that schema suggest or a recipe adds for relays. It
+// keeps them apart from the application's columns.
+const OwnPrefix = "relay_"
+
+// contentRoles are the parts of a record that Apply can add as empty columns.
+var contentRoles = []string{"key", "topic", "headers", "content_type"}
+
+// Losses is the row of check_lost_column.sql.
+type Losses struct {
+	// DroppedColumns counts the columns dropped since the table was created or restored.
+	DroppedColumns int
+	WasPrepared    bool
+}
+
+// HasLostColumn says that the table has been prepared for relays, and has had a column dropped.
+func (l Losses) HasLostColumn() bool { return l.WasPrepared && l.DroppedColumns > 0 }
+
+// IsGeneratedByRecipe says whether the column is named like relay_key, which computes a part of the
+// record from other columns. Only the user knows its expression.
+func IsGeneratedByRecipe(mapped settings.MappedColumn) bool {
+	return strings.HasPrefix(mapped.Column, OwnPrefix) && slices.Contains(contentRoles, mapped.Role)
+}
+
+// MayBeKey says whether an application may keep its keys in a column of this type. That includes
+// two types which relays read only through a generated column.
+func MayBeKey(columnType string) bool {
+	return slices.Contains(outbox.SupportedTypes("key"), columnType) || columnType == "numeric" || columnType == "citext"
+}
+
+// WasComplete says whether the table once had all columns that relays needed. A recorded choice of
+// rows does not show that, because Apply records it first and may then be interrupted.
+func (f Facts) WasComplete() bool {
+	return f.IsServed() || f.Losses.HasLostColumn() || f.hasRelayIndexes()
+}
+
+// MayHaveDroppedAllMissing is false if more columns are missing than the table has ever lost.
+func (f Facts) MayHaveDroppedAllMissing() bool { return f.Losses.DroppedColumns >= len(f.Planned) }
+
+// MissingInputs returns the roles, such as "key", for which Apply could add a column although the
+// application may fill another one.
+func (f Facts) MissingInputs() (roles []string) {
+	if f.isStrippedByORM() {
+		return nil
+	}
+	for _, mapped := range f.Mapping.MappedColumns() {
+		if f.IsPlanned(mapped.Column) && f.isInput(mapped) {
+			roles = append(roles, mapped.Role)
+		}
+	}
+	return roles
+}
+
+// isInput says whether the application may fill the column with a value that decides what is sent,
+// where, or when.
+func (f Facts) isInput(mapped settings.MappedColumn) bool {
+	if f.WasComplete() && strings.HasPrefix(mapped.Column, OwnPrefix) {
+		return false
+	}
+	switch mapped.Role {
+	case "created_at":
+		return f.Use.Preset != string(settings.PresetDebezium) // Its records have no header created-at.
+	case "priority", "sequence":
+		return f.WasComplete()
+	case "next_attempt_at":
+		return f.WasComplete() && !f.Mapping.ByShard() // Only claims in rows wait for a due time.
+	}
+	return slices.Contains(contentRoles, mapped.Role)
+}
+
+// isStrippedByORM says whether a migration has dropped the relays' state columns. It has then
+// dropped whatever its model lacks, including the empty topic and headers that Apply once added.
+func (f Facts) isStrippedByORM() bool {
+	lacksState := slices.ContainsFunc(f.Mapping.MappedColumns(), func(mapped settings.MappedColumn) bool {
+		return f.IsPlanned(mapped.Column) && slices.Contains(outbox.WrittenColumns(f.Mapping), mapped.Column) && !f.isInput(mapped)
+	})
+	return lacksState && f.WasServed() && f.MayHaveDroppedAllMissing()
+}
+
+// FindMovedTable returns today's name of the table that relays have served under the name in the
+// settings, if it still exists. A restore can give its OID to any table, so that table must also
+// have the relays' indexes.
+func FindMovedTable(ctx context.Context, db *Session, f Facts) (_ outbox.Table, isFound bool, _ error) {
+	if !f.Crashes().IsUsable() {
+		return outbox.Table{}, false, nil
+	}
+	found, err := QueryRows[struct {
+		outbox.Table
+		OID uint32
+	}](ctx, db, f.Render("check_moved_table", nil))
+	if len(found) == 0 {
+		return outbox.Table{}, false, err
+	}
+	f.Relation.OID = found[0].OID
+	f.Indexes, err = QueryRows[Index](ctx, db, f.Render("check_indexes", nil), f.TableOID())
+	return found[0].Table, f.hasRelayIndexes(), err
+}
