@@ -26,6 +26,13 @@ func newServed(t *testing.T, m outbox.Mapping, use schema.Use, columns string) d
 	return d
 }
 
+func requireNoRepair(t *testing.T, owner *schema.Checker, refusal string) {
+	t.Helper()
+	shown, report := apply(t, owner, false, "")
+	require.Empty(t, shown)
+	require.ErrorContains(t, report.Refusal(), refusal)
+}
+
 func TestRepairAddsOnlyColumnsThatCannotHaveBeenRenamed(t *testing.T) {
 	t.Parallel()
 	const dropState = "ALTER TABLE outbox DROP attempts, DROP next_attempt_at, DROP failed_at, DROP last_error"
@@ -54,7 +61,7 @@ func TestRepairAddsOnlyColumnsThatCannotHaveBeenRenamed(t *testing.T) {
 			database.Exec(t, d.Owner, tc.migration)
 			requireCode(t, ownerChecker(t, d, byShard).Check(t.Context()), problem.ColumnsMissing)
 			if tc.refusal != "" {
-				require.ErrorContains(t, requireRefusal(t, d, byShard).Refusal(), tc.refusal)
+				requireNoRepair(t, ownerChecker(t, d, byShard), tc.refusal)
 				return
 			}
 			apply(t, ownerChecker(t, d, byShard), false, "")
@@ -86,7 +93,7 @@ func TestRepairCreatesNoTableInPlaceOfARenamedOne(t *testing.T) {
 	requireRepair()
 	database.Exec(t, d.Owner, "ALTER TABLE outbox RENAME TO events")
 	requireProblem(t, checker.Check(t.Context()), problem.TableMissing, problem.DetailMoved, "schema_public", "table_events")
-	require.ErrorContains(t, requireRefusal(t, d, use).Refusal(), `has become "public"."events"`)
+	requireNoRepair(t, checker, `has become "public"."events"`)
 
 	printed, err := schema.PrintOutbox(d.Table, d.Mapping, use, schema.Changes{})
 	require.NoError(t, err)

@@ -15,25 +15,20 @@ const (
 	republishAll   = `relayfleet failed replay --config relay.yaml --republish --until "$(date -u +%FT%T.%NZ)" --reason test --requested-by test --execute`
 )
 
-// renameIndexes hides the relays' indexes behind other names, or gives them their names back.
+// renameIndexes renames the indexes that match a pattern.
 func (u *user) renameIndexes(from, to string) {
 	u.sql(database.Query[string](u.t, u.db, `SELECT string_agg(format('ALTER INDEX %I RENAME TO %I;', indexname,
 		regexp_replace(indexname, '`+from+`', '`+to+`')), ' ') FROM pg_indexes WHERE tablename = 'outbox' AND indexname ~ '`+from+`'`))
 }
 
-const (
-	ourIndexes    = `^outbox_(shards|due|delayed|halted|failed)$`
-	hiddenIndexes = `^my_(\w+)_index$`
-)
+const ourIndexes = `^outbox_(shards|due|delayed|halted|failed)$`
 
 // changeMarkAsEarlierBuildsDid leaves the indexes of sent_at beside those of done_at.
 func (u *user) changeMarkAsEarlierBuildsDid() {
 	u.sql("ALTER TABLE outbox ADD done_at timestamptz; UPDATE outbox SET done_at = sent_at")
 	u.configure(markedByDoneAt)
-	u.renameIndexes(ourIndexes, `my_\1_index`)
-	u.run(apply)
-	u.renameIndexes(ourIndexes, `outbox_\11`)
-	u.renameIndexes(hiddenIndexes, `outbox_\1`)
+	u.sql(database.Query[string](u.t, u.db, `SELECT string_agg(replace(replace(indexdef, indexname, indexname || 1), 'sent_at', 'done_at'), ';')
+		FROM pg_indexes WHERE indexname ~ $1`, ourIndexes))
 }
 
 func (u *user) publish(payload, command string) (log string) {

@@ -54,11 +54,19 @@ func (f Facts) IndexedMark(i Index) (_ Mark, isFound bool) {
 	return m, true
 }
 
+// indexedClaims says for which kinds of claims the table has indexes.
+func (f Facts) indexedClaims() (byShard, inRows bool) {
+	for _, i := range f.Indexes {
+		if m, isFound := f.markOfPredicate(i); isFound {
+			byShard, inRows = byShard || m.Status == "", inRows || m.Status != ""
+		}
+	}
+	return byShard, inRows
+}
+
 func (f Facts) hasRelayIndexes() bool {
-	return slices.ContainsFunc(f.Indexes, func(i Index) bool {
-		_, isFound := f.markOfPredicate(i)
-		return isFound
-	})
+	byShard, inRows := f.indexedClaims()
+	return byShard || inRows
 }
 
 // markOfPredicate is IndexedMark without the status of FAILED rows, which other indexes show.
@@ -155,7 +163,7 @@ func (f Facts) isCompanionByShard(i, claims Index, m Mark) bool {
 
 // isCompanionInRows says whether Apply builds i together with the index for claims.
 func (f Facts) isCompanionInRows(i, claims Index, m Mark) bool {
-	if i.Predicate == claims.Predicate {
+	if f.markInRows(i).Allows(m) && f.testsNoOtherColumn(i, claims) {
 		isByPriority := slices.Equal(i.Keys[1:], claims.Keys)
 		return isByPriority || f.isByKey(i, "ordered")
 	}

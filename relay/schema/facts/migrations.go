@@ -73,10 +73,12 @@ func (f Facts) isInput(mapped settings.MappedColumn) bool {
 	switch mapped.Role {
 	case "created_at":
 		return f.Use.Preset != string(settings.PresetDebezium) // Its records have no header created-at.
-	case "priority", "sequence":
+	case "sequence":
 		return f.WasComplete()
-	case "next_attempt_at":
-		return f.WasComplete() && !f.Mapping.ByShard() // Only claims in rows wait for a due time.
+	case "priority", "next_attempt_at": // Only claims in rows have priorities, and wait for a due time.
+		byShard, inRows := f.indexedClaims()
+		comesFromShards := byShard && !inRows
+		return f.WasComplete() && !f.Mapping.ByShard() && !comesFromShards
 	}
 	return slices.Contains(contentRoles, mapped.Role)
 }
