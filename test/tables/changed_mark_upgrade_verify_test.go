@@ -17,7 +17,7 @@ import (
 // The previous version adds the new column without a question, and builds a second set of indexes.
 func TestUpgradeWithTheIndexesOfTwoMappings(t *testing.T) {
 	buildProgram(t)
-	previous, err := relays.BuildCommit(t.Context(), t.TempDir(), releases.WithTableOrder)
+	previous, err := relays.BuildCommit(t.Context(), t.TempDir(), releases.WithoutMarkCheck)
 	require.NoError(t, err)
 	u := newUser(t)
 	u.serve(markedBySentAt, publishRows)

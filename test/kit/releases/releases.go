@@ -20,9 +20,13 @@ const (
 	WithV1beta1 = "6a60cc34"
 	// WithTableOrder has ordering mode Table, relays that wait as spares, and the command selftest.
 	// When it adds an ordering column, the published rows share one number.
-	WithTableOrder = "469871bb"
+	WithTableOrder = "1cc1b06c"
 )
 
 // WithoutTableOrder is a build from shortly before ordering mode Table, and shows that such a relay
 // refuses the mode. No check upgrades from it, because WithTableOrder stores the same formats.
 const WithoutTableOrder = "d7b6bc3f"
+
+// WithoutMarkCheck is a build that accepts another column as the mark of published rows without a
+// confirmation. Only the tests of changed marks use it, to get a table with two sets of indexes.
+const WithoutMarkCheck = "469871bb"
