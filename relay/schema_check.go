@@ -126,9 +126,7 @@ func OpenChecker(s settings.Settings) (checker *schema.Checker, closeAll func(),
 // must be that of the table's owner.
 func OpenOwnerChecker(s settings.Settings) (checker *schema.Checker, closeAll func(), err error) {
 	s = ownersSettings(s)
-	config := schema.AdminConfig(databaseConfig(s, "schema"), s.Database.URIFile)
-	config.Lease = 0 // No relay may end the owner's sessions.
-	return openChecker(s, config)
+	return openChecker(s, schema.AdminConfig(databaseConfig(s, "schema"), s.Database.URIFile))
 }
 
 func ownersSettings(s settings.Settings) settings.Settings {
