@@ -24,9 +24,17 @@ const (
 	LockTimeout = 3 * time.Second
 	// lockInterval is how often Lock asks whether another run has ended.
 	lockInterval = 100 * time.Millisecond
-	// Each try of executeWithShortLocks takes 0.3 s. An index gets half a minute, because relays need
-	// it, whereas they can do without the trigger.
-	triggerTries, indexTries = 8, 100
+	// shortLockTimeout is a wait that writers hardly notice. With its pause, such a try takes 0.3 s.
+	shortLockTimeout = 100 * time.Millisecond
+)
+
+// These are the lock timeouts of a statement's tries. Relays can do without the trigger, but they
+// need an index, so it gets half a minute. Its last tries wait longer, because no short one can
+// succeed if the writers' transactions overlap.
+var (
+	triggerTries = slices.Repeat([]time.Duration{shortLockTimeout}, 8)
+	indexTries   = append(slices.Repeat([]time.Duration{shortLockTimeout}, 80),
+		250*time.Millisecond, 500*time.Millisecond, time.Second, 2*time.Second, LockTimeout)
 )
 
 // blockingIndexStatement matches the statements on the indexes of a partitioned table. They take
@@ -81,7 +89,7 @@ func (p Plan) Apply(ctx context.Context, db *postgres.DB, conn *pgx.Conn, change
 		case strings.HasSuffix(statement, withoutTruncation):
 			err = disableTruncation(ctx, conn, statement, changes)
 		case blockingIndexStatement.MatchString(firstLine(statement)):
-			err = executeWithShortLocks(ctx, conn, statement, indexTries)
+			err = executeWithRetries(ctx, conn, statement, indexTries)
 		default:
 			err = execute(ctx, conn, statement, lockTimeoutOf(statement))
 		}
@@ -117,12 +125,12 @@ func execute(ctx context.Context, conn *pgx.Conn, statement string, lockTimeout 
 	return err
 }
 
-// executeWithShortLocks tries a statement several times with a short lock timeout, because writers
-// queue behind waiting DDL.
-func executeWithShortLocks(ctx context.Context, conn *pgx.Conn, statement string, tries int) error {
-	const lockTimeout, pause = 100 * time.Millisecond, 200 * time.Millisecond
-	for try := 1; ; try++ {
-		if err := execute(ctx, conn, statement, lockTimeout); !postgres.IsLockTimeout(err) || try == tries {
+// executeWithRetries tries a statement with each lock timeout in turn, until it gets its lock.
+// Writers queue behind waiting DDL, so it pauses between the tries.
+func executeWithRetries(ctx context.Context, conn *pgx.Conn, statement string, lockTimeouts []time.Duration) error {
+	const pause = 200 * time.Millisecond
+	for try := 0; ; try++ {
+		if err := execute(ctx, conn, statement, lockTimeouts[try]); !postgres.IsLockTimeout(err) || try == len(lockTimeouts)-1 {
 			return err
 		}
 		time.Sleep(pause)
@@ -132,7 +140,7 @@ func executeWithShortLocks(ctx context.Context, conn *pgx.Conn, statement string
 // addWakeTrigger creates the wake-up trigger. If the server refuses, the user only gets a note, so
 // that a long transaction does not fail a deployment.
 func addWakeTrigger(ctx context.Context, conn *pgx.Conn, statement string, changes Changes) error {
-	err := executeWithShortLocks(ctx, conn, statement, triggerTries)
+	err := executeWithRetries(ctx, conn, statement, triggerTries)
 	refused, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {
 		return err
