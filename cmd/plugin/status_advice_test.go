@@ -60,8 +60,10 @@ func TestAdviceNamesMissingRelaysAndIndexesFirst(t *testing.T) {
 	plugintest.SetCondition(short, "Available", "True", "RelaysMissing", "only 1 of 2 relays are ready: exceeded quota")
 	assert.Regexp(t, "^First .* exceeded quota", fleet.Summarize(short, time.Now()).Next)
 	for _, symptom := range [][]string{nil, behind, {"DatabaseReachable", "False", "DatabaseFailed"}} {
-		summary := fleet.Summarize(fleetWith(append(symptom, "SchemaValid", "True", "IndexesMissing")...), time.Now())
-		assert.Regexp(t, "indexes.*schema check", summary.Next, symptom)
+		relay := fleetWith(append(symptom, "SchemaValid", "True", "IndexesMissing")...)
+		assert.Regexp(t, "indexes.*schema check", fleet.Summarize(relay, time.Now()).Next, symptom)
+		relay.Spec.Provision.Table = &v1alpha1.ProvisionTable{}
+		assert.Contains(t, fleet.Summarize(relay, time.Now()).Next, "remove `spec.provision`", symptom)
 	}
 }
 

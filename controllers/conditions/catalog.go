@@ -241,7 +241,7 @@ var Catalog = []Condition{
 				"Warning: an index that relays need is missing, invalid or different, " +
 					"so a large backlog can make their statements time out.",
 				"Build the indexes with `relayfleet schema apply`, or with the SQL that `relayfleet schema check` prints. " +
-					"The warning clears within about five minutes.",
+					RebuildIndexAction + " The warning clears within about five minutes.",
 			},
 			{
 				ReasonMarkUnconfirmed, "True",
@@ -693,3 +693,8 @@ func reasonsThatNeedAUser() (reasons []Reason) {
 	}
 	return reasons
 }
+
+// RebuildIndexAction is the advice for a user who can only edit the manifest. A missing index does
+// not start the Job, but a spec.provision that is new to the operator does.
+const RebuildIndexAction = "To have the operator's Job rebuild a dropped index, remove `spec.provision`, " +
+	"wait until the condition Provisioned is gone, and add the field again without `existingRows`."

@@ -62,7 +62,11 @@ func hasReason(relay *v1alpha1.OutboxRelay, condition, reason string) bool {
 }
 
 func indexStep(relay *v1alpha1.OutboxRelay) string {
-	return "First build the missing indexes. This prints the fix: " + cmp.Or(schemaCommand(relay), "`relayfleet schema check`") + "."
+	step := "First build the missing indexes. This prints the fix: " + cmp.Or(schemaCommand(relay), "`relayfleet schema check`") + "."
+	if relay.Spec.Provision.Table != nil {
+		step += " " + conditions.RebuildIndexAction
+	}
+	return step
 }
 
 func topicStep(relay *v1alpha1.OutboxRelay) string {
