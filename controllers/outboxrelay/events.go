@@ -73,7 +73,11 @@ func (r *reconciler) recordCreated(s *relayScope, job types.UID, created report.
 		r.events.Eventf(s.relay, nil, eventType, reason, "Provision", "%s", message)
 	}
 	table, topic := "table "+remedies.TableName(&s.relay.Spec), remedies.TopicName(&s.relay.Spec)
-	if created.Table {
+	switch {
+	case created.Table && s.state.isRepairJob:
+		record(corev1.EventTypeWarning, "TableCreated", "created "+table+" again, empty, because it was missing. "+
+			"If it was renamed or moved to another schema, the events in that table are not being published: correct spec.table")
+	case created.Table:
 		record(corev1.EventTypeNormal, "TableCreated", "created "+table)
 	}
 	if created.Additions {

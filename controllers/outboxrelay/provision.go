@@ -56,6 +56,9 @@ func (r *reconciler) provision(ctx context.Context, s *relayScope) error {
 		return err
 	}
 	isDone := s.state.newestStatus(s.relay).ProvisionedFor == inputs
+	if isDone && s.wasWaitingForJob() { // The operator may have restarted during a repair.
+		s.state.isRepairJob = true
+	}
 	needsRepair := isDone && !s.relay.Spec.Suspend && s.needsReprovisioning()
 	switch {
 	case isDone && !needsRepair:
@@ -78,6 +81,12 @@ func (r *reconciler) provision(ctx context.Context, s *relayScope) error {
 		err = errors.Join(err, r.scaleRunningRelays(ctx, s))
 	}
 	return err
+}
+
+// wasWaitingForJob reports whether the last status shows an unfinished Job for the current spec.
+func (s *relayScope) wasWaitingForJob() bool {
+	c := valueOf(meta.FindStatusCondition(s.state.newestStatus(s.relay).Conditions, v1alpha1.ConditionProvisioned))
+	return c.Status == metav1.ConditionFalse && c.ObservedGeneration == s.relay.Generation
 }
 
 // provisioned is the result after a successful Job. The relays may lack an index all the same,
@@ -171,6 +180,7 @@ func (r *reconciler) runProvisionJob(ctx context.Context, s *relayScope, inputs 
 		return err
 	}
 	if !exists {
+		s.state.isRepairJob = isRepair
 		return r.applier.Apply(ctx, s.relay, wanted, &job)
 	}
 	if err := r.applier.EnsureOwner(ctx, s.relay, &job); err != nil {
@@ -208,8 +218,7 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 		s.followProvisionPod(&pods[0])
 		return nil
 	}
-	var result report.ProvisionResult
-	_ = json.Unmarshal([]byte(exit.Message), &result) // A pod that was killed has no message, and gets the general remedy.
+	result := provisionResult(exit)
 	r.recordCreated(s, job.UID, result.Created)
 	if exit.ExitCode == 0 {
 		s.provisioning = s.provisioned(inputs)
@@ -238,6 +247,11 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	s.provisioning = s.unfinishedProvisioning()
 	delay := min(max(s.now.Sub(s.state.provisionFailure.since)/4, shortestDelay), longestProvisionDelay)
 	return r.repeatAfter(ctx, s, job, exit.FinishedAt.Add(delay))
+}
+
+func provisionResult(exit *corev1.ContainerStateTerminated) (result report.ProvisionResult) {
+	_ = json.Unmarshal([]byte(exit.Message), &result) // A pod that was killed has no message, and gets the general remedy.
+	return result
 }
 
 // describePublications joins the warnings about PostgreSQL publications into one text, because
@@ -331,6 +345,9 @@ func (r *reconciler) removeProvisionJob(ctx context.Context, s *relayScope, keep
 			return err
 		}
 		exit := provisionExit(&job, pods)
+		if exit != nil && s.state.isRepairJob { // The relays can recover before the Job has ended.
+			r.recordCreated(s, job.UID, provisionResult(exit).Created)
+		}
 		isRunning, isComplete := exit == nil, children.JobCondition(&job, batchv1.JobComplete) != nil
 		if isRunning || isComplete || s.now.Sub(exit.FinishedAt.Time) < repairDelay {
 			return nil

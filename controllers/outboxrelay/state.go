@@ -24,6 +24,9 @@ type relayState struct {
 	provisionFailure *provisionFailure
 	// createdRecordedFor is the last Job whose result has been turned into events.
 	createdRecordedFor types.UID
+	// isRepairJob means that the latest provisioning Job was started because something had gone
+	// missing, and not for a new spec.
+	isRepairJob bool
 	// desired is the number of relays from the last scaling decision, or 0 before the first.
 	desired int32
 	history scaling.History

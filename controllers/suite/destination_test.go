@@ -106,6 +106,7 @@ func TestProvisionRecordsWhatItCreatesAndExplainsANewName(t *testing.T) {
 		"publications": [{"name": "copy", "newTables": ["outbox", "line\nbreak"]}, {"name": "report", "alteredTables": ["replay"]}]}}`, 0)
 	f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionTrue, conditions.ReasonProvisioned)
 	require.Equal(t, `created table "public.outbox"`, f.event("TableCreated").Note)
+	require.Equal(t, corev1.EventTypeNormal, f.event("TableCreated").Type)
 	topic := f.event("TopicCreated")
 	require.Contains(t, topic.Note, `topic "orders.events" (partitions: 6, replicas: 1)`)
 	require.Equal(t, corev1.EventTypeWarning, topic.Type, "the spec did not ask for one replica")

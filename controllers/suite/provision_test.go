@@ -9,8 +9,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -102,4 +104,54 @@ func TestResumedFleetWaitsForProvision(t *testing.T) {
 	require.Zero(t, *f.deployment().Spec.Replicas, "a relay would publish the rows that are to be skipped")
 	f.endProvision(replayFixture{f}.job("orders-provision", ""), 0, "", 0)
 	f.waitForReplicas(1)
+}
+
+// provisionedFleet starts a fleet whose Job found nothing to create.
+func (f *fixture) provisionedFleet() (*v1alpha1.OutboxRelay, *batchv1.Job) {
+	f.Helper()
+	o := f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Provision.Table = &v1alpha1.ProvisionTable{} })
+	f.create(o)
+	f.startOperator()
+	job := replayFixture{f}.job("orders-provision", "")
+	f.endProvision(job, 0, "", time.Hour)
+	f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionTrue, "Provisioned")
+	return o, job
+}
+
+func TestRepairThatCreatesTheTableWarnsOfARename(t *testing.T) {
+	t.Parallel()
+	for name, relaysRecoverFirst := range map[string]bool{"the Job ends first": false, "the relays recover first": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newFixture(t)
+			o, first := f.provisionedFleet()
+			pod := f.pod(o, schemaProblem(problem.TableMissing))
+			repair := replayFixture{f}.job(first.Name, first.UID)
+			f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionFalse, "Provisioning")
+			if relaysRecoverFirst {
+				f.setReport(o, pod, noProblem)
+				f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionTrue, "Provisioned")
+			}
+			f.endProvision(repair, 0, `{"created": {"table": true}}`, 0)
+			created := f.event("TableCreated")
+			require.Equal(t, corev1.EventTypeWarning, created.Type)
+			require.Contains(t, created.Note, "renamed")
+		})
+	}
+}
+
+// These are the steps of conditions.RebuildIndexAction.
+func TestProvisionRunsAgainWhenItIsRemovedAndAdded(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	o, first := f.provisionedFleet()
+	before := f.deployment().Spec.Template
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Provision = v1alpha1.Provision{} })
+	require.Eventually(t, func() bool {
+		err := admin.Get(f.Context(), client.ObjectKeyFromObject(o), o)
+		return err == nil && meta.FindStatusCondition(o.Status.Conditions, v1alpha1.ConditionProvisioned) == nil
+	}, time.Minute, 20*time.Millisecond)
+	require.Equal(t, before, f.deployment().Spec.Template, "the relays are not replaced")
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Provision.Table = &v1alpha1.ProvisionTable{} })
+	replayFixture{f}.job(first.Name, first.UID)
 }
