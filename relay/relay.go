@@ -234,7 +234,7 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		c.RateLimit = ratelimit.New(r.db, outbox.Table(s.Table), s.MaxEventsPerSecond)
 	}
 	if s.Retention.SentSeconds > 0 {
-		c.Purge = r.store.Purge
+		c.Purge = r.purge
 	}
 	if r.listener != nil {
 		c.Notifications, c.Listening = r.listener.Hints(), r.listener.Working

@@ -71,6 +71,14 @@ func checkAndSignal(checker *schema.Checker, passed chan<- struct{}) func(contex
 	}
 }
 
+// purge deletes a batch of published rows, unless the schema check doubts their mark.
+func (r *Relay) purge(ctx context.Context) (deleted int, more bool, _ error) {
+	if !r.checker.MayPurge() {
+		return 0, false, nil
+	}
+	return r.store.Purge(ctx)
+}
+
 func newChecker(s settings.Settings, db *postgres.DB, m outbox.Mapping) *schema.Checker {
 	return schema.New(db, outbox.Table(s.Table), m, useOf(s))
 }

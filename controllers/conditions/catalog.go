@@ -246,7 +246,7 @@ var Catalog = []Condition{
 			{
 				ReasonMarkUnconfirmed, "True",
 				"Warning: the mapping and the table's indexes disagree about which rows are published, " +
-					"so new events may count as published.",
+					"so new events may never be sent. Retention pauses if it could delete them.",
 				"Correct `spec.mapping`, or [confirm the change](../guides/tables.md#change-what-marks-a-row-as-published).",
 			},
 			{ReasonNotReported, "Unknown", "No relay has checked the table yet.", "See [DatabaseReachable](#databasereachable)."},

@@ -22,6 +22,16 @@ var markMutations = []mutation{
 		test{"relay/schema", "TestSearchForAResentRowReadsNoHistory"},
 	},
 	{
+		"marks: SQL that runs unanswered",
+		overlay.Change{File: "relay/schema/ddl/change_mark.go", Old: `onlyIf("WAS_RIGHT"`, New: `onlyIf("true"`},
+		test{"relay/schema", "TestEveryRowKeepsItsStateThroughChangesOfTheMark"},
+	},
+	{
+		"marks: a purge of a status that used to mean waiting",
+		overlay.Change{File: changedMarkRule, Old: `(deleted, m.HasUnpublished)`, New: `(deleted[:0], m.HasUnpublished)`},
+		test{"relay/schema", "TestCheckThatAdmitsClaimsPausesThePurgeOfADoubtfulMark"},
+	},
+	{
 		"marks: SQL that carries no FAILED row over",
 		overlay.Change{File: "relay/schema/ddl/change_mark.go", Old: `FailedAt, wasFailed)`, New: `FailedAt, wasFailed+" AND false")`},
 		test{"relay/schema", "TestEveryRowKeepsItsStateThroughChangesOfTheMark"},

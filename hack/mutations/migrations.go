@@ -18,7 +18,7 @@ var migrationMutations = []mutation{
 	},
 	{
 		"migrations: any table with the recorded OID counts as the outbox",
-		overlay.Change{File: migrationFacts, Old: `f.hasRelayIndexes(), err`, New: `true, err`},
+		overlay.Change{File: migrationFacts, Old: `f.HasRelayIndexes(), err`, New: `true, err`},
 		test{"relay/schema", "TestRepairCreatesNoTableInPlaceOfARenamedOne"},
 	},
 }

@@ -1,6 +1,8 @@
 package schema_test
 
 import (
+	"cmp"
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -17,21 +20,23 @@ import (
 
 const contentColumns = "id bigserial PRIMARY KEY, event_id uuid NOT NULL DEFAULT gen_random_uuid(), key text, payload text, lane text DEFAULT 'a'"
 
-// confirmMark requires that Apply refuses the mapping with the text, and accepts it after the SQL
-// that it prints, which leaves no index to build.
-func confirmMark(t *testing.T, d database.Database, use schema.Use, change string) {
+// confirmMark requires that Apply refuses the mapping with the text, and accepts it only after the
+// SQL that it prints has been answered. answers are pairs of a placeholder and its value, and by
+// default the earlier mark was right.
+func confirmMark(t *testing.T, d database.Database, use schema.Use, change string, answers ...string) {
 	t.Helper()
 	shown, report := apply(t, ownerChecker(t, d, use), false, "")
 	require.Empty(t, shown)
 	found := find(report, problem.MarkChanged)
 	require.NotNil(t, found, report.Findings)
 	require.Contains(t, found.Message, change)
-	for _, statement := range found.Statements {
-		database.Exec(t, d.Owner, statement)
-	}
-	shown, report = apply(t, ownerChecker(t, d, use), false, "")
+	script := strings.Join(found.Statements, "\n")
+	_, err := d.Owner.Exec(t.Context(), script)
+	require.ErrorContains(t, err, `"was_right" does not exist`)
+	database.Exec(t, d.Owner, strings.NewReplacer(append(answers, "WAS_RIGHT", "true")...).Replace(script))
+	_, report = apply(t, ownerChecker(t, d, use), false, "")
 	require.NoError(t, schema.Blocks(report.Findings))
-	require.NotContains(t, strings.Join(shown, "\n"), "CREATE INDEX")
+	require.False(t, report.NoteIndexes(func(warning string) { t.Log(warning) }), "an index of the new mark is missing")
 }
 
 func TestMarksInRowsAreReadFromTheIndexes(t *testing.T) {
@@ -140,27 +145,34 @@ func TestRelaysStopForAnotherMarkOnlyIfTheyWouldResendARow(t *testing.T) {
 func TestSearchForAResentRowReadsNoHistory(t *testing.T) {
 	t.Parallel()
 	d := newQueue(t)
-	require.NoError(t, checkOnce(t, d))
+	require.NoError(t, checkOnce(t, d, asRelay))
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ADD done_at timestamptz; GRANT ALL ON outbox TO "+d.Role)
 	index := database.Query[string](t, d.Owner, "SELECT pg_get_indexdef('outbox_shards'::regclass)")
 	database.Exec(t, d.Owner, strings.NewReplacer("sent_at", "done_at", "outbox_shards", "outbox_shards1").Replace(index))
 	database.Exec(t, d.Owner, "INSERT INTO outbox (sent_at, done_at) SELECT now(), now() FROM generate_series(1, 5000); ANALYZE outbox")
-	require.NoError(t, checkOnce(t, d))
+	require.NoError(t, checkOnce(t, d, asCommand))
 
 	// With a precision of seconds, the mark of a published row can equal its time of creation.
 	database.Exec(t, d.Owner, "INSERT INTO outbox (created_at, done_at) VALUES (now(), now())")
-	requireCode(t, checkOnce(t, d), problem.MarkChanged)
+	requireCode(t, checkOnce(t, d, asCommand), problem.MarkChanged)
 	database.Exec(t, d.Owner, "UPDATE outbox SET next_attempt_at = now() WHERE id = 5001")
-	requireCode(t, checkOnce(t, d), problem.MarkChanged)
+	requireCode(t, checkOnce(t, d, asCommand), problem.MarkChanged)
+	require.NoError(t, checkOnce(t, d, asRelay), "relays trust the indexes of their own mark")
 	const rowsRead = "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables WHERE relname = 'outbox'"
 	require.Less(t, database.Query[int](t, d.Owner, rowsRead), 5000)
 }
 
-// checkOnce runs a relay's check, and waits until its sessions have ended, which reports their
-// statistics.
-func checkOnce(t *testing.T, d database.Database) error {
+func asRelay(ctx context.Context, c *schema.Checker) error { return c.Check(ctx) }
+
+func asCommand(ctx context.Context, c *schema.Checker) error {
+	report, err := c.CheckAll(ctx)
+	return cmp.Or(err, schema.Blocks(report.Findings))
+}
+
+// checkOnce runs a check, and waits until its sessions have ended, which reports their statistics.
+func checkOnce(t *testing.T, d database.Database, check func(context.Context, *schema.Checker) error) error {
 	db := d.Open(t)
-	err := schema.New(db, d.Table, d.Mapping, byShard).Check(t.Context())
+	err := check(t.Context(), schema.New(db, d.Table, d.Mapping, byShard))
 	db.Close()
 	require.Eventually(t, func() bool {
 		return database.Query[bool](t, d.Owner, "SELECT NOT EXISTS (SELECT FROM pg_stat_activity WHERE usename = $1)", d.Role)
@@ -203,14 +215,14 @@ func TestCorrectedStatusOfWaitingRowsLosesNothing(t *testing.T) {
 	apply(t, ownerChecker(t, d, schema.Use{}), false, "")
 	d.Mapping.Ready, d.Mapping.Failed = "NEW", "DEAD"
 	require.NoError(t, ownerChecker(t, d, schema.Use{}).Check(t.Context()))
-	confirmMark(t, d, schema.Use{}, `from ready "NWE", failed "FAILED" to ready "NEW", failed "DEAD"`)
+	confirmMark(t, d, schema.Use{}, `from ready "NWE", failed "FAILED" to ready "NEW", failed "DEAD"`, "WERE_SENT", "false")
 	statuses := "SELECT string_agg(status, ' ' ORDER BY id) FROM " + table
 	require.Equal(t, "HOLD SENT NEW DEAD", database.Query[string](t, d.Owner, statuses))
 
 	database.Exec(t, d.Owner, "INSERT INTO "+table+" (status) VALUES ('OPEN')")
 	d.Mapping.Ready, d.Mapping.Sent = "OPEN", "DONE"
 	requireCode(t, ownerChecker(t, d, schema.Use{}).Check(t.Context()), problem.MarkChanged)
-	confirmMark(t, d, schema.Use{}, `from ready "NEW" to ready "OPEN"`)
+	confirmMark(t, d, schema.Use{}, `from ready "NEW" to ready "OPEN"`, "WERE_SENT", "false")
 	require.Equal(t, "HOLD SENT OPEN DEAD OPEN", database.Query[string](t, d.Owner, statuses))
 }
 
@@ -229,4 +241,52 @@ func TestChangeOfTheMarkCoversRowsOutsideTheFilterAndSparesTheUsersIndexes(t *te
 	require.True(t, database.Query[bool](t, d.Owner, "SELECT done_at = sent_at FROM outbox"))
 	require.Equal(t, "outbox_due outbox_not_sent outbox_sent", database.Query[string](t, d.Owner,
 		"SELECT string_agg(indexname, ' ' ORDER BY indexname) FROM pg_indexes WHERE tablename = 'outbox' AND indexdef ~ 'sent_at'"))
+}
+
+func TestRowsThatAlreadyHaveANewStatusNeedASecondAnswer(t *testing.T) {
+	t.Parallel()
+	m := settings.PresetRelayfleet.Mapping()
+	m.Ready, m.InProgress, m.Sent, m.Failed = "0", "", "1", ""
+	d := newServed(t, m, schema.Use{}, "status int NOT NULL")
+	database.Exec(t, d.Owner, "INSERT INTO outbox (status) VALUES (1), (0)")
+	d.Mapping.Ready, d.Mapping.Sent = "1", "2"
+	script := strings.Join(find(checkAll(t, ownerChecker(t, d, schema.Use{})), problem.MarkChanged).Statements, "\n")
+	_, err := d.Owner.Exec(t.Context(), strings.ReplaceAll(script, "WAS_RIGHT", "true"))
+	require.ErrorContains(t, err, `"were_sent" does not exist`)
+	confirmMark(t, d, schema.Use{}, `to ready "1"`, "WERE_SENT", "true")
+	require.Equal(t, []int{2, 1}, database.Query[[]int](t, d.Owner, "SELECT array_agg(status ORDER BY id) FROM outbox"))
+}
+
+func TestCheckThatAdmitsClaimsPausesThePurgeOfADoubtfulMark(t *testing.T) {
+	t.Parallel()
+	use := schema.Use{Order: byShard.Order, Retention: &sqlstore.Retention{Window: time.Hour}}
+	queue := newServed(t, settings.PresetQueue.Mapping(), use, "other_at timestamptz")
+	inRows := newServed(t, settings.PresetRelayfleet.Mapping(), schema.Use{}, "status text NOT NULL, phase text NOT NULL")
+	for name, tc := range map[string]struct {
+		database.Database
+		edit   func(m *outbox.Mapping)
+		pauses bool
+	}{
+		"the same mark":         {queue, func(*outbox.Mapping) {}, false},
+		"another sentAt":        {queue, func(m *outbox.Mapping) { m.SentAt = "other_at" }, true},
+		"another failedAt":      {queue, func(m *outbox.Mapping) { m.FailedAt = "other_at" }, false},
+		"another status column": {inRows, func(m *outbox.Mapping) { m.Status = "phase" }, true},
+		"another ready":         {inRows, func(m *outbox.Mapping) { m.Ready = "NEW" }, false},
+		"sent was ready":        {inRows, func(m *outbox.Mapping) { m.Ready, m.Sent = "NEW", "READY" }, true},
+		"sent was failed":       {inRows, func(m *outbox.Mapping) { m.Failed, m.Sent = "", "FAILED" }, true},
+	} {
+		tc.edit(&tc.Mapping)
+		relay := ownerChecker(t, tc.Database, use)
+		require.False(t, relay.MayPurge(), "nothing has been checked yet")
+		require.NoError(t, relay.Check(t.Context()), name)
+		require.Equal(t, tc.pauses, !relay.MayPurge(), name)
+	}
+
+	queue.Mapping.SentAt = "other_at"
+	relay := ownerChecker(t, queue, use)
+	require.NoError(t, relay.Check(t.Context()))
+	confirmMark(t, queue, use, "other_at")
+	_, err := relay.Monitor(t.Context())
+	require.NoError(t, err)
+	require.True(t, relay.MayPurge())
 }

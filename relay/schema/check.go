@@ -33,6 +33,8 @@ type Checker struct {
 	// monitorBlocks says that Monitor has found a blocking problem. Check then runs all rules,
 	// because the essential ones alone may miss it.
 	monitorBlocks atomic.Bool
+	// mayPurge is the verdict of a relay's latest check on deleting marked rows.
+	mayPurge atomic.Bool
 	// latestOwnTables are the relayfleet_* tables that the latest check has found, or nil.
 	latestOwnTables atomic.Pointer[map[string]facts.OwnTable]
 	// latestCounters are the row counters of the latest full check, or nil.
@@ -106,6 +108,10 @@ func (c *Checker) Monitor(ctx context.Context) (Report, error) {
 	}
 	return found, checkError(err)
 }
+
+// MayPurge says whether retention may delete the rows that are marked as published. It is false
+// until Check or Monitor has found that they can be trusted.
+func (c *Checker) MayPurge() bool { return c.mayPurge.Load() }
 
 // CheckAll runs all rules, and commits nothing. Findings are not errors.
 func (c *Checker) CheckAll(ctx context.Context) (Report, error) {
@@ -351,6 +357,9 @@ func (c *Checker) run(ctx context.Context, caller facts.Caller, steps func(conte
 	steps(ctx, r)
 	if r.err != nil {
 		return Report{}, c.db.HandleError(r.err)
+	}
+	if caller.IsRelay {
+		c.mayPurge.Store(!slices.ContainsFunc(r.findings, Finding.ForbidsPurge))
 	}
 	pointToSuggest(r.findings)
 	isAdopted := r.facts.IsServed() || r.facts.Adoption.IsChosen()

@@ -1,9 +1,12 @@
 package tables
 
 import (
+	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -14,6 +17,60 @@ const (
 	markedByDoneAt = keepRows + "\nmapping: {columns: {sentAt: done_at}}"
 	republishAll   = `relayfleet failed replay --config relay.yaml --republish --until "$(date -u +%FT%T.%NZ)" --reason test --requested-by test --execute`
 )
+
+// The answers to the question of MarkChanged.
+var wasRight, wasWrong = strings.NewReplacer("WAS_RIGHT", "true"), strings.NewReplacer("WAS_RIGHT", "false")
+
+// sqlOfChangedMark returns the statements that the check prints for MarkChanged, if any.
+func (u *user) sqlOfChangedMark() []string {
+	var report struct {
+		Findings []struct {
+			Code       string
+			Statements []string
+		}
+	}
+	if out, _, _ := u.try(check + " -o json"); out != "" { // Invalid settings give no report.
+		require.NoError(u.t, json.Unmarshal([]byte(out), &report))
+	}
+	for _, f := range report.Findings {
+		if f.Code == "MarkChanged" {
+			return f.Statements
+		}
+	}
+	return nil
+}
+
+// runSQLOfChangedMark runs that SQL first unedited, going on after errors, and then with the
+// answer.
+func (u *user) runSQLOfChangedMark(answer *strings.Replacer) (isPrinted bool) {
+	statements := u.sqlOfChangedMark()
+	if len(statements) == 0 {
+		return false
+	}
+	u.t.Log(strings.Join(statements, "\n"))
+	rows, indexes := u.rowsAsJSON(), u.indexDefinitions()
+	var failures error
+	for _, statement := range statements {
+		_, err := u.db.Exec(u.t.Context(), statement)
+		failures = errors.Join(failures, err)
+	}
+	require.Equal(u.t, rows, u.rowsAsJSON(), "unanswered SQL has changed rows")
+	require.Equal(u.t, indexes, u.indexDefinitions(), "unanswered SQL has changed indexes")
+	require.ErrorContains(u.t, failures, "was_right")
+	for _, statement := range statements {
+		u.sql(answer.Replace(statement))
+	}
+	return true
+}
+
+// rowsAsJSON leaves NULLs out, so that a new, empty column makes no difference.
+func (u *user) rowsAsJSON() []string {
+	return database.Query[[]string](u.t, u.db, "SELECT array_agg(jsonb_strip_nulls(to_jsonb(o))::text ORDER BY id) FROM outbox AS o")
+}
+
+func (u *user) indexDefinitions() []string {
+	return database.Query[[]string](u.t, u.db, "SELECT array_agg(indexdef ORDER BY indexname) FROM pg_indexes WHERE tablename = 'outbox'")
+}
 
 // renameIndexes renames the indexes that match a pattern.
 func (u *user) renameIndexes(from, to string) {
@@ -48,13 +105,14 @@ func requireTwoMappingsWork(u *user) {
 	require.Equal(u.t, []string{"k old", "k new", "k later", "k old", "k new", "k later"}, u.records())
 }
 
+// requireChangeBackNeedsConfirming leaves relays out, because they trust the indexes of their mark.
 func requireChangeBackNeedsConfirming(u *user) {
 	published := u.records()
 	u.configure(markedBySentAt)
-	for _, command := range append([]string{drain}, waysToApply...) {
+	for _, command := range []string{check, apply, provision} {
 		require.Regexp(u.t, `from sentAt \\?"done_at\\?" to sentAt \\?"sent_at\\?", so relays could publish rows again`, u.refused(command))
 	}
-	require.True(u.t, u.runSQLOfChangedMark())
+	require.True(u.t, u.runSQLOfChangedMark(wasRight))
 	u.run(apply)
 	u.publish("back", drain)
 	require.Equal(u.t, append(published, "k back"), u.records())
@@ -74,12 +132,11 @@ func TestFleetsThatChangedTheirMarkGoOn(t *testing.T) {
 			u.renameIndexes(`^outbox_(\w+)1$`, `my_\1_index`)
 			requireTwoMappingsWork(u)
 		},
-		"indexes of a column that the application fills, once they are dropped": func(u *user) {
+		"indexes of a column that the application fills": func(u *user) {
 			u.changeMarkAsEarlierBuildsDid()
 			u.configure(markedBySentAt)
 			u.sql("INSERT INTO outbox (payload, done_at) VALUES ('later', now())")
 			require.Contains(u.t, u.refused(check), "MarkChanged", "the row looks like one that relays have published")
-			u.sql("DROP INDEX outbox_shards1, outbox_due1, outbox_delayed1, outbox_halted1, outbox_failed1")
 			u.run(drain)
 			require.Equal(u.t, []string{"k old", "k new", "k later"}, u.records())
 		},
@@ -117,10 +174,44 @@ func TestLogOfTheJobHasTheSQLThatChangesTheMark(t *testing.T) {
 		require.Contains(t, u.refused(provision+flags), `from sentAt "sent_at" to sentAt "done_at"`)
 	}
 	log := u.refused(provision)
-	for statement := range strings.SplitAfterSeq(log[strings.LastIndex(log, "\nSET lock_timeout"):], ";\n") {
-		u.sql(statement)
-	}
+	u.sql(wasRight.Replace(log[strings.LastIndex(log, "\n-- Run nothing"):]))
 	u.run(provision)
 	u.publish("later", drain)
 	require.Equal(t, []string{"k old", "k new", "k later"}, u.records())
+}
+
+// By default psql goes on after an error. The table keeps no published row, so that only the
+// missing columns stop relays.
+func TestFailedSQLOfAChangedMarkConfirmsNothing(t *testing.T) {
+	buildProgram(t)
+	u := newUser(t)
+	u.sql("CREATE TABLE outbox (" + eventColumns + ", key text DEFAULT 'k', phase text NOT NULL DEFAULT 'READY')")
+	u.configure(manifest{inRows: true, status: "phase"}.lines())
+	u.run(apply)
+	u.sql("INSERT INTO outbox (payload, key, phase, failed_at) VALUES ('failed', 'f', 'FAILED', now());" + addWaitingEvent)
+	u.configure(manifest{sentAt: "relay_sent_at", failedAt: "relay_failed_at"}.lines())
+	script, rows, indexes := strings.Join(u.sqlOfChangedMark(), "\n"), u.rowsAsJSON(), u.indexDefinitions()
+	const paste = `psql -XAt "$DATABASE_URL" <<<"$1"`
+	requireNoChange := func(script, failure string) {
+		counts, said := u.run(paste, script)
+		require.Contains(t, counts, "FAILED|FAILED|waiting|1|")
+		require.Contains(t, said, failure)
+		require.Equal(t, rows, u.rowsAsJSON())
+		require.Equal(t, indexes, u.indexDefinitions())
+		for _, command := range []string{apply + publishRows, drain} {
+			require.Contains(t, u.refused(command), "what marks a row as published")
+		}
+	}
+	requireNoChange(script, `"was_right" does not exist`)
+
+	reader, err := pgx.Connect(t.Context(), u.url)
+	require.NoError(t, err)
+	database.Exec(t, reader, "BEGIN; SELECT FROM outbox")
+	requireNoChange(strings.ReplaceAll(wasRight.Replace(script), "'3s'", "'100ms'"), "lock timeout")
+	require.NoError(t, reader.Close(t.Context()))
+
+	u.run(paste, wasRight.Replace(script))
+	u.run(apply + publishRows)
+	_, said, _ := u.try(drain) // A drain fails while a FAILED row is left.
+	require.Equal(t, []string{"k waiting"}, u.records(), said)
 }

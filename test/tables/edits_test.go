@@ -1,7 +1,6 @@
 package tables
 
 import (
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -14,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
-func TestNoEditResendsSkipsOrDeletesRows(t *testing.T) { runEditHistories(t, 0, 3, 8) }
+func TestNoEditResendsSkipsOrDeletesRows(t *testing.T) { runEditHistories(t, 0, 4, 8) }
 
 func runEditHistories(t *testing.T, firstSeed uint64, count, steps int) {
 	t.Helper()
@@ -24,9 +23,13 @@ func runEditHistories(t *testing.T, firstSeed uint64, count, steps int) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			h := &editHistory{user: newUser(t), random: rand.New(rand.NewPCG(seed, 0))}
-			h.takeOver(takeovers[seed%uint64(len(takeovers))])
+			start := takeovers[seed%uint64(len(takeovers))]
+			h.takeOver(start)
 			for range steps {
 				h.step()
+			}
+			if start.ignoresWarning {
+				h.ignoreWarning()
 			}
 			h.finish()
 		})
@@ -81,12 +84,20 @@ func (m manifest) deletesAtOnce() bool {
 type takeover struct {
 	inRows        bool
 	sentAt, flags string
+	// mistake is a wrong first manifest, which the user corrects after an apply.
+	mistake *manifest
+	// ignoresWarning ends the history with ignoreWarning, which is too slow for all of them.
+	ignoresWarning bool
 }
 
 var takeovers = []takeover{
-	{sentAt: "processed_at", flags: publishRows},
+	{sentAt: "processed_at", flags: publishRows, ignoresWarning: true},
 	{inRows: true, flags: publishRows},
 	{sentAt: "is_done", flags: publishRows},
+	{sentAt: "processed_at", flags: publishRows, mistake: &manifest{sentAt: "touched_at"}},
+	{inRows: true, flags: publishRows, mistake: &manifest{inRows: true, status: "phase", ready: "DONE", sent: "OPEN"}, ignoresWarning: true},
+	{inRows: true, flags: publishRows, mistake: &manifest{inRows: true, status: "phase", ready: "OPEN", failed: "DONE"}},
+	{sentAt: "is_done", flags: publishRows, mistake: &manifest{inRows: true, status: "phase"}},
 	{flags: skipRows},
 	{sentAt: "processed_at"},
 	{inRows: true, sentAt: "processed_at"},
@@ -112,7 +123,15 @@ func (h *editHistory) takeOver(start takeover) {
 	h.insert(oldRows)
 	h.sql("UPDATE outbox SET phase = 'DONE', processed_at = now(), is_done = true")
 	h.flags = start.flags
+	if start.mistake != nil {
+		h.write(*start.mistake)
+		h.run(apply + h.flags)
+		h.insert(2)
+	}
 	h.write(manifest{inRows: start.inRows, sentAt: start.sentAt, status: "phase", ready: "OPEN", sent: "DONE", retention: keepRows})
+	if start.mistake != nil {
+		require.True(h.t, h.runSQLOfChangedMark(wasWrong))
+	}
 	h.run(apply + h.flags)
 	h.accepted = h.current
 	if h.flags == "" { // Otherwise the first relay would ask about the columns that new rows have set.
@@ -185,7 +204,7 @@ func (h *editHistory) apply() (succeeds bool) {
 
 // confirm runs the SQL that the check prints for a changed mark, if there is any.
 func (h *editHistory) confirm() {
-	if !h.current.fitsTheApplication() || !h.runSQLOfChangedMark() {
+	if !h.current.fitsTheApplication() || !h.runSQLOfChangedMark(wasRight) {
 		return
 	}
 	if h.current.inRows && h.flags == skipRows { // Apply says that this flag has to go.
@@ -198,26 +217,19 @@ func (h *editHistory) confirm() {
 	h.accepted = h.current
 }
 
-func (u *user) runSQLOfChangedMark() (isPrinted bool) {
-	var report struct {
-		Findings []struct {
-			Code       string
-			Statements []string
-		}
-	}
-	if out, _, _ := u.try(check + " -o json"); out != "" { // Invalid settings give no report.
-		require.NoError(u.t, json.Unmarshal([]byte(out), &report))
-	}
-	for _, f := range report.Findings {
-		for _, statement := range f.Statements {
-			if f.Code == "MarkChanged" {
-				u.t.Log(statement)
-				u.sql(statement)
-				isPrinted = true
-			}
-		}
-	}
-	return isPrinted
+// ignoreWarning gives a relay a mark that calls new events published, without an apply. All rows
+// are older than the retention, and the relay runs beyond the 15 s after which it first purges.
+func (h *editHistory) ignoreWarning() {
+	h.finish()
+	m := h.accepted
+	m.retention, m.sentAt, m.ready, m.sent = deleteRowsLater, "touched_at", "OPNE", "OPEN"
+	h.write(m)
+	h.insert(2)
+	h.sql("UPDATE outbox SET touched_at = now() - interval '2 days'")
+	before := h.rowsAsJSON()
+	_, log := h.run("timeout --preserve-status 19 " + strings.NewReplacer("exec ", "", " --drain", "").Replace(drain))
+	require.Equal(h.t, before, h.rowsAsJSON(), "rows were deleted")
+	require.Contains(h.t, log, "Retention deletes no marked row")
 }
 
 // drain lets the application write and a relay work, and checks what that has sent and deleted.

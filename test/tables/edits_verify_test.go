@@ -10,4 +10,4 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 )
 
-func TestManyHistoriesOfEdits(t *testing.T) { runEditHistories(t, effort.Seed(), 42, 16) }
+func TestManyHistoriesOfEdits(t *testing.T) { runEditHistories(t, effort.Seed(), 50, 16) }

@@ -119,7 +119,7 @@ func testUnmappingAServedStatus(u *user) {
 	u.edit("    attempts: relay_tries")
 	u.edit("    nextAttemptAt: relay_retry_at")
 	require.Contains(u.t, u.refused(apply+publishRows), "MarkChanged")
-	require.True(u.t, u.runSQLOfChangedMark())
+	require.True(u.t, u.runSQLOfChangedMark(wasRight))
 	u.sql(code("existing-tables/status-trigger"))
 	u.requirePublished(publishRows, "k first", "k second")
 }

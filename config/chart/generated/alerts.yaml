@@ -261,12 +261,12 @@ spec:
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetoldsnapshot
     - alert: RelayfleetRowsNobodyTakes
       expr: |-
-        max by (namespace, name, code) (relayfleet_table_findings{code=~"RowsWithoutLease|RowsWithoutDueTime|RowsVanish"}) == 1
+        max by (namespace, name, code) (relayfleet_table_findings{code=~"RowsWithoutLease|RowsWithoutDueTime|RowsVanish|MarkChanged"}) == 1
       for: 15m
       labels:
         severity: critical
       annotations:
-        summary: '{{ $labels.namespace }}/{{ $labels.name }}: the outbox has rows that no relay will ever publish ({{ $labels.code }})'
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: the outbox may have rows that no relay will ever publish ({{ $labels.code }})'
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetrowsnobodytakes
     - alert: RelayfleetRetentionStopped
       expr: max by (namespace, name, code) (relayfleet_table_findings{code=~"ForeignKeys|DeleteDenied"}) == 1

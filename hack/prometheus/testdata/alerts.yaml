@@ -212,6 +212,12 @@
   for: {namespace: shop, name: orders, code: RowsWithoutLease}
   quiet: relayfleet_table_findings{code="RowsWithoutLease", namespace="shop", name="orders", pod="a"} NaN+0x110
 
+- alert: RelayfleetRowsNobodyTakes
+  series: relayfleet_table_findings{code="MarkChanged", namespace="shop", name="orders", pod="a"} 0x9 1x100
+  fires: 25
+  for: {namespace: shop, name: orders, code: MarkChanged}
+  quiet: relayfleet_table_findings{code="MarkChanged", namespace="shop", name="orders", pod="a"} 0x9 1x9 0x90
+
 - alert: RelayfleetRetentionStopped
   series: relayfleet_table_findings{code="DeleteDenied", namespace="shop", name="orders", pod="a"} 0x9 1x100
   fires: 70

@@ -47,11 +47,12 @@ func (c Config) statuses() sqlstore.Values {
 	return sqlstore.QuoteAll(postgres.Literal, map[string]string{
 		"Ready": m.Ready, "InProgress": m.InProgress, "Sent": m.Sent, "Failed": m.Failed, "Claimed": m.ClaimedStatus(),
 		"ReadyOrInProgress": arrayOf(m.Ready, m.InProgress), "Unpublished": arrayOf(m.Ready, m.InProgress, m.Failed),
-		"Deletable": arrayOf(c.deletableStatuses()...),
+		"Deletable": arrayOf(c.DeletableStatuses()...),
 	})
 }
 
-func (c Config) deletableStatuses() []string {
+// DeletableStatuses returns the statuses of the rows that retention deletes.
+func (c Config) DeletableStatuses() []string {
 	if c.Retention == nil || len(c.Retention.Statuses) == 0 {
 		return []string{c.Mapping.Sent}
 	}

@@ -304,7 +304,12 @@ func renderFile(file string, values facts.Fragments) string {
 // doBlock renders NAME.sql as a DO statement, with a dollar-quote tag that its body does not
 // contain.
 func doBlock(name string, values facts.Fragments) string {
-	body, tag := renderFile(name+".sql", values), "$"+name+"$"
+	return quoteBlock(name, renderFile(name+".sql", values))
+}
+
+// quoteBlock returns a DO statement whose tag does not occur in its body.
+func quoteBlock(name, body string) string {
+	tag := "$" + name + "$"
 	for strings.Contains(body, tag) {
 		tag = "$_" + tag[1:]
 	}

@@ -64,7 +64,8 @@ func (f Facts) indexedClaims() (byShard, inRows bool) {
 	return byShard, inRows
 }
 
-func (f Facts) hasRelayIndexes() bool {
+// HasRelayIndexes says whether any index shows a mark.
+func (f Facts) HasRelayIndexes() bool {
 	byShard, inRows := f.indexedClaims()
 	return byShard || inRows
 }

@@ -44,7 +44,7 @@ func MayBeKey(columnType string) bool {
 // WasComplete says whether the table once had all columns that relays needed. A recorded choice of
 // rows does not show that, because Apply records it first and may then be interrupted.
 func (f Facts) WasComplete() bool {
-	return f.IsServed() || f.Losses.HasLostColumn() || f.hasRelayIndexes()
+	return f.IsServed() || f.Losses.HasLostColumn() || f.HasRelayIndexes()
 }
 
 // MayHaveDroppedAllMissing is false if more columns are missing than the table has ever lost.
@@ -108,5 +108,5 @@ func FindMovedTable(ctx context.Context, db *Session, f Facts) (_ outbox.Table, 
 	}
 	f.Relation.OID = found[0].OID
 	f.Indexes, err = QueryRows[Index](ctx, db, f.Render("check_indexes", nil), f.TableOID())
-	return found[0].Table, f.hasRelayIndexes(), err
+	return found[0].Table, f.HasRelayIndexes(), err
 }

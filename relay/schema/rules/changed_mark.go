@@ -13,7 +13,7 @@ import (
 // ChangedMark finds settings that tell published rows by another mark than the table's indexes do
 // (guarantee I16). Commands refuse such settings. Relays stop only if they would publish a row
 // again, because a fleet that changed its mark long ago looks the same. For that reason, a table
-// that has indexes for both marks passes too, unless it has such a row.
+// that has indexes for both marks passes too, unless a command finds such a row.
 func ChangedMark(ctx context.Context, db *facts.Session, f facts.Facts) (_ []Finding, err error) {
 	earlier := earlierMarks(f)
 	if len(earlier) == 0 {
@@ -26,7 +26,7 @@ func ChangedMark(ctx context.Context, db *facts.Session, f facts.Facts) (_ []Fin
 		}
 	}
 	isConfirmed, err := hasIndexOfOwnMark(ctx, db, f)
-	if err != nil {
+	if err != nil || (isConfirmed && f.Caller.IsRelay) {
 		return nil, err
 	}
 	previous, resends, err := findResentRow(ctx, db, f, earlier, isConfirmed)
@@ -47,15 +47,30 @@ func ChangedMark(ctx context.Context, db *facts.Session, f facts.Facts) (_ []Fin
 	}
 	if f.Caller.IsRelay {
 		if !resends && len(f.Planned) == 0 { // Missing columns stop relays anyway, and their fix would hide the cause.
-			found.Severity = Warning
+			found.Severity, found.pausesPurge = Warning, mayPurgeUnsentRows(f, earlier)
+		}
+		if found.pausesPurge {
+			found.Message += ". Retention deletes no marked row meanwhile, because it may never have been sent"
 		}
 		found.Advice = "correct the mapping, or confirm the change with the SQL that schema check prints"
 		return []Finding{found}, nil
 	}
-	found.Advice = "correct the mapping. To change the mark on purpose, suspend the fleet, run the SQL below as the table's owner " +
-		"with psql -v ON_ERROR_STOP=1, and then run schema apply. Read its comments first"
-	found.Statements, err = ddl.ChangeMark(ctx, db, f, earlier)
-	return []Finding{found}, err
+	found.Advice = "if the new mapping is a mistake, correct it. Otherwise suspend the fleet, answer the question in the SQL below, " +
+		"run it as the table's owner, and then run schema apply"
+	found.Statements = ddl.ChangeMark(f, earlier)
+	return []Finding{found}, nil
+}
+
+// mayPurgeUnsentRows says whether retention could delete a row that an earlier mark calls waiting
+// or FAILED.
+func mayPurgeUnsentRows(f facts.Facts, earlier []facts.Mark) bool {
+	if f.Use.Retention == nil || f.DeletesAtOnce() {
+		return false
+	}
+	own, deleted := f.Mark(), f.Store().DeletableStatuses()
+	return slices.ContainsFunc(earlier, func(m facts.Mark) bool {
+		return m.SentAt != own.SentAt || m.Status != own.Status || slices.ContainsFunc(deleted, m.HasUnpublished)
+	})
 }
 
 // earlierMarks returns the marks other than that of the settings for which the table has indexes.
@@ -123,7 +138,7 @@ func findResentRow(
 			searches = splitByIndex(f, resent)
 		}
 		found, err := hasAnyRow(ctx, db, f, searches)
-		if isTimeout(err) && isConfirmed { // The search reads the backlog, and a long one must not stop a fleet.
+		if isTimeout(err) && isConfirmed { // The search reads the backlog, and a long one must not stop a rollout.
 			continue
 		}
 		if found || err != nil {

@@ -54,6 +54,8 @@ type Finding struct {
 	additive bool
 	// newSequence names a sequence that Statements create, and that relays will read.
 	newSequence string
+	// pausesPurge says that rows which look published may never have been sent.
+	pausesPurge bool
 }
 
 // IsAdditive says whether the statements only add missing objects, so that schema apply may run
@@ -62,6 +64,9 @@ func (f Finding) IsAdditive() bool { return f.additive }
 
 // NeedsUser is true for a blocking finding that schema apply cannot fix.
 func (f Finding) NeedsUser() bool { return f.Severity == Blocking && !f.additive }
+
+// ForbidsPurge says whether retention must delete nothing while the finding lasts.
+func (f Finding) ForbidsPurge() bool { return f.pausesPurge || f.Severity == Blocking }
 
 // NewSequence names a sequence that the statements create and that the relays' role must be
 // granted, or is empty.

@@ -54,7 +54,10 @@ func indexFinding(f facts.Facts, wanted sqlstore.Index, outdated, statements []s
 		found.Message = fmt.Sprintf("index %s, for %s, does not have the keys or the predicate that the statements need",
 			name, wanted.Serves)
 		found.Advice = "create the right one, and drop the other unless something else uses it; writers are not blocked"
-		found.additive = len(f.Planned) > 0 || f.IsUnnumbered() // Unless the mapping has changed, the difference may be deliberate.
+		// The difference may be deliberate, unless the mapping has changed or all indexes are yet to be
+		// built, as after a change of the mark.
+		lacksAll := !f.HasRelayIndexes() && len(f.MissingIndexes) == len(f.StoreSQL().Indexes(f.Layout))
+		found.additive = len(f.Planned) > 0 || f.IsUnnumbered() || lacksAll
 	}
 	return found
 }
