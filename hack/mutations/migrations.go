@@ -13,7 +13,7 @@ var migrationMutations = []mutation{
 	},
 	{
 		"migrations: a rename that hides behind dropped state columns",
-		overlay.Change{File: migrationFacts, Old: ` && f.MayHaveDroppedAllMissing()`},
+		overlay.Change{File: migrationFacts, Old: `f.WasServed() && f.MayHaveDroppedAllMissing()`, New: `f.WasServed()`},
 		test{"relay/schema", columnRepairTest + "/stripped and renamed"},
 	},
 	{

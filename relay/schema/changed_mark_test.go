@@ -198,6 +198,8 @@ func TestIndexesOfAnOldPollerAreNoEvidence(t *testing.T) {
 	d.Mapping = settings.PresetQueue.Mapping()
 	database.Exec(t, d.Owner, `CREATE TABLE outbox (`+contentColumns+`, created_at timestamptz, phase text, due timestamptz, dead timestamptz, done timestamptz);
 		CREATE INDEX outbox_queue ON outbox (created_at) WHERE phase = ANY ('{NEW,BUSY}');
+		CREATE INDEX ON outbox ((CASE WHEN due IS NOT NULL THEN due ELSE created_at END)) WHERE phase = ANY ('{NEW,BUSY}');
+		CREATE INDEX ON outbox (hashtextextended(lane, 0), id) WHERE dead IS NULL AND done IS NULL;
 		CREATE INDEX outbox_due ON outbox (due, id) WHERE due IS NOT NULL AND dead IS NULL AND done IS NULL;
 		CREATE INDEX outbox_failed ON outbox (dead, id) WHERE dead IS NOT NULL AND done IS NULL`)
 	_, report := apply(t, ownerChecker(t, d, byShard), false, "")

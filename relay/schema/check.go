@@ -427,7 +427,9 @@ func (r *run) isBlocked() bool { return Blocks(r.findings) != nil }
 // hasFinalColumns says whether no finding asks for a change to a mapped column. Indexes are checked
 // only then, because a changed column may need a different index.
 func (r *run) hasFinalColumns() bool {
-	changesColumns := []problem.Code{problem.ColumnsMistyped, problem.ColumnsUnwritable, problem.StatusNotAllowed, problem.IDNotUnique}
+	changesColumns := []problem.Code{
+		problem.ColumnsMissing, problem.ColumnsMistyped, problem.ColumnsUnwritable, problem.StatusNotAllowed, problem.IDNotUnique,
+	}
 	return r.facts.AllUsable() && !slices.ContainsFunc(r.findings, func(f Finding) bool {
 		return !f.IsAdditive() && slices.Contains(changesColumns, f.Code)
 	})

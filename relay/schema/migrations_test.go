@@ -50,10 +50,15 @@ func TestRepairAddsOnlyColumnsThatCannotHaveBeenRenamed(t *testing.T) {
 		"no candidate":          {queue, "version int", "ALTER TABLE outbox DROP created_at", ""},
 		"stripped by an ORM":    {queue, "version int", dropState + ", DROP topic, DROP headers, DROP created_at", ""},
 		"stripped and renamed":  {queue, "weight real", dropState + "; ALTER TABLE outbox RENAME key TO k", `in "k", "lane": set mapping.columns.key`},
-		"topic":                 {queue, "weight real", "ALTER TABLE outbox RENAME topic TO x", `"x": set mapping.columns.topic`},
-		"due time":              {inRows, "status text", "ALTER TABLE outbox RENAME next_attempt_at TO x", `"x": set mapping.columns.nextAttemptAt`},
-		"sequence":              {numbered, "position bigserial", "ALTER TABLE outbox RENAME position TO x", `"x": set mapping.columns.sequence`},
-		"generated key":         {generated, generatedKey, dropState + ", DROP relay_key", "that name is for a generated column"},
+		"stripped and replaced": {queue, "weight real", dropState + ", ADD k text, DROP key, DROP topic", `in "k": set mapping.columns.key`},
+		"renames after drops": {
+			queue, "a real, b real", "ALTER TABLE outbox DROP a, DROP b; ALTER TABLE outbox RENAME topic TO x; ALTER TABLE outbox RENAME attempts TO n",
+			`"x": set mapping.columns.topic`,
+		},
+		"topic":         {queue, "weight real", "ALTER TABLE outbox RENAME topic TO x", `"x": set mapping.columns.topic`},
+		"due time":      {inRows, "status text", "ALTER TABLE outbox RENAME next_attempt_at TO x", `"x": set mapping.columns.nextAttemptAt`},
+		"sequence":      {numbered, "position bigserial", "ALTER TABLE outbox RENAME position TO x", `"x": set mapping.columns.sequence`},
+		"generated key": {generated, generatedKey, dropState + ", DROP relay_key", "that name is for a generated column"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -73,6 +78,7 @@ func TestRepairAddsOnlyColumnsThatCannotHaveBeenRenamed(t *testing.T) {
 func TestRelaysReportTheCandidatesOfAMistypedColumn(t *testing.T) {
 	t.Parallel()
 	d := newQueue(t)
+	database.Exec(t, d.Owner, "ALTER TABLE outbox ADD gone int; ALTER TABLE outbox DROP gone")
 	d.Mapping.Key, d.Mapping.HeaderColumns = "kye", []settings.HeaderColumn{{Name: "order", Column: "key"}}
 	requireProblem(t, ownerChecker(t, d, byShard).Check(t.Context()), problem.ColumnsMissing, problem.DetailRecordUnmapped, "key", "candidate_key")
 
@@ -151,4 +157,14 @@ func TestChangeOfTheMarkDropsAllIndexesOfRelaysAndNoOther(t *testing.T) {
 	confirmMark(t, d, use, "next_status")
 	require.Equal(t, "outbox_failed outbox_halted urgent", database.Query[string](t, d.Owner,
 		`SELECT string_agg(indexname, ' ' ORDER BY indexname) FROM pg_indexes WHERE tablename = 'outbox' AND indexdef ~ '\mstatus'`))
+}
+
+func TestAutovacuumSettingsDoNotHinderAFirstTakeover(t *testing.T) {
+	t.Parallel()
+	d := database.NewEmpty(t, publicOutbox)
+	d.Mapping = settings.PresetQueue.Mapping()
+	database.Exec(t, d.Owner, "CREATE TABLE outbox ("+contentColumns+`, gone int)
+		WITH (autovacuum_vacuum_threshold = 20000, vacuum_truncate = false); ALTER TABLE outbox DROP gone`)
+	_, report := apply(t, ownerChecker(t, d, byShard), false, "")
+	require.NoError(t, schema.Blocks(report.Findings))
 }

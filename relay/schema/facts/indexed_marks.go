@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
@@ -30,8 +31,8 @@ var (
 	sentPredicate      = regexp.MustCompile(`^` + printedColumn + ` IS (?:NOT NULL|TRUE)\)`)
 	anyStatusPredicate = regexp.MustCompile(`^` + printedColumn + ` = ANY \(+('(?:[^']|'')*')`)
 	oneStatusPredicate = regexp.MustCompile(`^` + printedColumn + ` = ` + printedValue)
-	// shardKey matches a shard, and the one hash of ordering mode Table.
-	shardKey = regexp.MustCompile(fmt.Sprintf(` & (?:%d|0)::bigint\)*$`, shards.Count-1))
+	// shardKey matches the hash of a key, a shard, and the one hash of ordering mode Table.
+	shardKey = regexp.MustCompile(fmt.Sprintf(`^\(*COALESCE\(hashtextextended\(| & (?:%d|0)::bigint\)*$`, shards.Count-1))
 	// claimTimeKey matches the choice between the end of a lease and a due time.
 	claimTimeKey = regexp.MustCompile(`^\(*\s*CASE\s+WHEN .+ THEN \(*["a-z_].*\s+ELSE \(*["a-z_].*\s+END\)*$`)
 	// indexSuffix matches the end of a name that Apply gives. The rest need not be the table's name,
@@ -76,10 +77,17 @@ func (f Facts) markOfPredicate(i Index) (_ Mark, isFound bool) {
 		return Mark{}, false
 	}
 	if m := i.markByShard(); m.SentAt != "" {
-		return m, i.isOnHash() || (len(i.Keys) == 2 && shardKey.MatchString(i.Keys[0]))
+		return m, len(i.Keys) == 2 && shardKey.MatchString(i.Keys[0])
 	}
 	m := f.markInRows(i)
-	return m, m.Status != "" && claimTimeKey.MatchString(i.Keys[0])
+	// A third column, the status or the token, chooses between the two times.
+	return m, m.Status != "" && claimTimeKey.MatchString(i.Keys[0]) && len(f.columnsOf(i.Keys[0])) == 3
+}
+
+// columnsOf returns the distinct quoted columns of an expression.
+func (f Facts) columnsOf(expression string) []string {
+	columns := slices.DeleteFunc(f.inputsOf(expression), func(input string) bool { return input[0] != '"' })
+	return slices.Compact(slices.Sorted(slices.Values(columns)))
 }
 
 func (i Index) isOnHash() bool { return len(i.Keys) == 2 && isHash(i.Keys[0]) }
@@ -183,8 +191,10 @@ func (f Facts) isCompanionInRows(i, claims Index, m Mark) bool {
 // isByKey says whether the index orders the rows of each key. Earlier versions indexed the key
 // itself, under a name with that suffix.
 func (f Facts) isByKey(i Index, suffix string) bool {
-	isOnPlainKey := len(i.Keys) == 2 && unquote(i.Keys[0]) == f.Mapping.Key && unquote(i.Keys[1]) == f.Mapping.Order()
-	return i.isOnHash() || (isOnPlainKey && f.suffixOfApply(i) == suffix)
+	if len(i.Keys) != 2 || !slices.Contains(outbox.SupportedTypes("sequence"), f.Layout.Columns[unquote(i.Keys[1])].Type) {
+		return false
+	}
+	return i.isOnHash() || (unquote(i.Keys[0]) == f.Mapping.Key && f.suffixOfApply(i) == suffix)
 }
 
 // isByOutcomeTime says whether the index is sorted by the time at which relays have finished a row,
@@ -202,10 +212,8 @@ func (f Facts) isByOutcomeTime(i, claims Index, mapped string) bool {
 // testsNoOtherColumn says whether the predicate of i names only columns that the predicate of the
 // index for claims names too.
 func (f Facts) testsNoOtherColumn(i, claims Index) bool {
-	known := f.inputsOf(claims.Predicate)
-	return !slices.ContainsFunc(f.inputsOf(i.Predicate), func(input string) bool {
-		return input[0] == '"' && !slices.Contains(known, input)
-	})
+	known := f.columnsOf(claims.Predicate)
+	return !slices.ContainsFunc(f.columnsOf(i.Predicate), func(column string) bool { return !slices.Contains(known, column) })
 }
 
 // suffixOfApply returns the last word of the index's name, or "" if Apply gives no such name. It

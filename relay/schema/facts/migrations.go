@@ -23,7 +23,9 @@ var contentRoles = []string{"key", "topic", "headers", "content_type"}
 type Losses struct {
 	// DroppedColumns counts the columns dropped since the table was created or restored.
 	DroppedColumns int
-	WasPrepared    bool
+	// NewerColumns were added later than all of those.
+	NewerColumns []string
+	WasPrepared  bool
 }
 
 // HasLostColumn says that the table has been prepared for relays, and has had a column dropped.
@@ -44,7 +46,8 @@ func MayBeKey(columnType string) bool {
 // WasComplete says whether the table once had all columns that relays needed. A recorded choice of
 // rows does not show that, because Apply records it first and may then be interrupted.
 func (f Facts) WasComplete() bool {
-	return f.IsServed() || f.Losses.HasLostColumn() || f.HasRelayIndexes()
+	hasLostTheRest := f.Losses.HasLostColumn() && f.MayHaveDroppedAllMissing()
+	return f.IsServed() || f.HasRelayIndexes() || hasLostTheRest
 }
 
 // MayHaveDroppedAllMissing is false if more columns are missing than the table has ever lost.
@@ -53,9 +56,6 @@ func (f Facts) MayHaveDroppedAllMissing() bool { return f.Losses.DroppedColumns 
 // MissingInputs returns the roles, such as "key", for which Apply could add a column although the
 // application may fill another one.
 func (f Facts) MissingInputs() (roles []string) {
-	if f.isStrippedByORM() {
-		return nil
-	}
 	for _, mapped := range f.Mapping.MappedColumns() {
 		if f.IsPlanned(mapped.Column) && f.isInput(mapped) {
 			roles = append(roles, mapped.Role)
@@ -83,13 +83,22 @@ func (f Facts) isInput(mapped settings.MappedColumn) bool {
 	return slices.Contains(contentRoles, mapped.Role)
 }
 
-// isStrippedByORM says whether a migration has dropped the relays' state columns. It has then
+// IsStrippedByORM says whether a migration has dropped the relays' state columns. It has then
 // dropped whatever its model lacks, including the empty topic and headers that Apply once added.
-func (f Facts) isStrippedByORM() bool {
+func (f Facts) IsStrippedByORM() bool {
 	lacksState := slices.ContainsFunc(f.Mapping.MappedColumns(), func(mapped settings.MappedColumn) bool {
 		return f.IsPlanned(mapped.Column) && slices.Contains(outbox.WrittenColumns(f.Mapping), mapped.Column) && !f.isInput(mapped)
 	})
-	return lacksState && f.WasServed() && f.MayHaveDroppedAllMissing()
+	lacksIndexes := !f.HasRelayIndexes() || f.IsPlanned(f.Mapping.NextAttemptAt)
+	return lacksState && lacksIndexes && f.WasServed() && f.MayHaveDroppedAllMissing()
+}
+
+// IsIndexedKey says whether an index of the relays has the hash of the column, which therefore is
+// or was the key.
+func (f Facts) IsIndexedKey(name string) bool {
+	return slices.ContainsFunc(f.Indexes, func(i Index) bool {
+		return i.isOnHash() && f.IsBuiltFor(i, f.Mark()) && slices.Index(f.inputsOf(i.Keys[0]), quoted(name)) == 0
+	})
 }
 
 // FindMovedTable returns today's name of the table that relays have served under the name in the

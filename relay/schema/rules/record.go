@@ -27,7 +27,7 @@ func inputCandidates(f facts.Facts) map[string][]string {
 		}
 		if role == "key" || f.WasComplete() { // A key or a renamed column can have any name.
 			for _, c := range f.Columns {
-				if fitsRole(f, c, role) && isAvailable(f, c.Name, role) {
+				if fitsRole(f, c, role) && mayHaveRole(f, c.Name, role) {
 					names = append(names, c.Name)
 				}
 			}
@@ -51,15 +51,28 @@ func fitsRole(f facts.Facts, c facts.Column, role string) bool {
 	}
 }
 
-// sharedRoles often use a column that has another role too, as a header that repeats the key does.
-var sharedRoles = []string{"header", "filter", "partition_key", "topic_part"}
+// The column of one of repeatedRoles often has one of sharedRoles too, as when a header repeats the
+// key.
+var (
+	repeatedRoles = []string{"key", "topic", "created_at"}
+	sharedRoles   = []string{"header", "filter", "partition_key", "topic_part"}
+)
 
-// isAvailable says whether the existing column has no purpose that rules the role out.
-func isAvailable(f facts.Facts, name, role string) bool {
-	if f.WasComplete() && name == settings.Preset(f.Use.Preset).Mapping().Priority { // It is mapped only while priorities are enabled.
-		return role == "priority" && f.HasColumn(name)
+// mayHaveRole says whether the existing column may be the one that the mapping means for the role.
+func mayHaveRole(f facts.Facts, name, role string) bool {
+	switch {
+	case !f.HasColumn(name):
+		return false
+	case role == "key" && f.IsIndexedKey(name):
+		return true
+	case f.IsStrippedByORM(): // An ORM renames by adding and dropping, and few models lack the key.
+		if role != "key" || !slices.Contains(f.Losses.NewerColumns, name) {
+			return false
+		}
+	case f.WasComplete() && name == settings.Preset(f.Use.Preset).Mapping().Priority: // It is mapped only while priorities are enabled.
+		return role == "priority"
 	}
-	mayBeTypo := f.WasComplete() && !f.MayHaveDroppedAllMissing()
+	mayBeTypo := f.WasComplete() && !f.MayHaveDroppedAllMissing() && slices.Contains(repeatedRoles, role)
 	return f.Usable(name) && !slices.ContainsFunc(f.Mapping.MappedColumns(), func(mapped settings.MappedColumn) bool {
 		mayShare := mayBeTypo && slices.Contains(sharedRoles, mapped.Role)
 		return mapped.Column == name && !mayShare

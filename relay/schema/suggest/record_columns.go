@@ -12,7 +12,7 @@ import (
 // seconds.
 func ReadRecordColumns(ctx context.Context, db *facts.Session, f facts.Facts) (facts.Facts, error) {
 	roles := f.MissingInputs()
-	if len(roles) == 0 || f.Caller.IsRelay || f.WasComplete() {
+	if len(roles) == 0 || f.Caller.IsRelay || f.WasComplete() || f.IsStrippedByORM() {
 		return f, nil
 	}
 	table, err := Read(ctx, db.Pool(), f.Table.SQL())
