@@ -37,6 +37,7 @@ var shardFindingCases = []findingCase{
 	}, {
 		name: "the flag of a poller", code: problem.StatusUnmapped, details: []string{"status", "candidate_processed"}, message: `"processed"`,
 		setup: threeEvents + "ALTER TABLE outbox ADD processed boolean; UPDATE outbox SET processed = id = 3",
+		fix:   "UPDATE outbox SET sent_at = now() WHERE processed",
 	}, {
 		name: "a CHECK refuses infinity", code: problem.StatusNotAllowed, details: []string{"constraint"}, message: "waits for an earlier event",
 		setup: "ALTER TABLE outbox ADD CHECK (next_attempt_at < created_at + interval '1 day')",

@@ -142,16 +142,15 @@ func Renumber(f facts.Facts, all bool) string {
 	})
 }
 
-// MarkPublished returns an UPDATE that marks rows as published. It covers the rows that claims by
-// shard would publish and that meet the condition, which may be empty.
-func MarkPublished(f facts.Facts, condition string) string {
+// markPublished returns an UPDATE that marks all rows that claims by shard would publish.
+func markPublished(f facts.Facts) string {
 	m, shape := f.Mapping, f.Layout.Columns
 	notFailed := ""
 	if f.HasColumn(m.FailedAt) { // The statement runs before a planned column is added.
 		notFailed = shape.IsUnset(m.FailedAt)
 	}
 	return fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s;", f.Target(), quoted(m.SentAt), shape.Stamp(m.SentAt),
-		facts.And(shape.IsUnset(m.SentAt), notFailed, f.Filter(), condition))
+		facts.And(shape.IsUnset(m.SentAt), notFailed, f.Filter()))
 }
 
 // SkipExistingRows returns the statements that mark all existing rows as published. The last one
@@ -161,7 +160,7 @@ func SkipExistingRows(f facts.Facts) []string {
 	sharesColumns := f.Relation.IsPartition || (len(f.Relation.Children) > 0 && !f.Relation.Partitioned)
 	marksEveryRow := f.Filter() == "" && !f.HasColumn(m.FailedAt) && !sharesColumns
 	if !f.IsPlanned(m.SentAt) || !marksEveryRow {
-		return append(AddColumns(f, m.SentAt), MarkPublished(f, "")+record)
+		return append(AddColumns(f, m.SentAt), markPublished(f)+record)
 	}
 	// The default of a new column marks the rows without writing them.
 	const add = "ALTER TABLE %s ADD COLUMN %s timestamptz DEFAULT statement_timestamp(), ALTER %[2]s SET DEFAULT NULL;"

@@ -10,7 +10,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
-	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
@@ -26,6 +25,8 @@ func History(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, 
 	}
 	found := historyFinding(f, markers)
 	switch {
+	case f.Caller.IsWaiting && f.IsServed():
+		found.Message += ": if no other publisher has sent them, run schema apply --existing-rows publish"
 	case f.Caller.IsWaiting: // A blocked relay logs only the message, so add the advice to it.
 		found.Message += ": map the column, or decide by schema apply --existing-rows publish or skip"
 	case f.Caller.IsOwner:
@@ -39,30 +40,36 @@ func History(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, 
 }
 
 func historyFinding(f facts.Facts, markers []marker) Finding {
-	var columns, statements []string
+	var columns []string
 	for _, m := range markers {
 		columns = append(columns, m.describe())
-		if m.isPublished != "" {
-			statements = append(statements, ddl.MarkPublished(f, m.isPublished))
-		}
 	}
-	if len(statements) > 0 {
-		statements = append(ddl.AddColumns(f, f.Mapping.SentAt), statements...)
+	return Finding{
+		Code: problem.StatusUnmapped, Severity: Blocking, Details: markerDetails(markers), Advice: historyAdvice(f),
+		Message: "unmapped columns may mark rows as published: " + list(columns) +
+			". Claims by shard ignore them, so relays would publish those rows again",
 	}
-	advice := "map such a column: a time or a boolean as columns.sentAt, a status as columns.status of preset Relayfleet. " +
-		"Or stop the previous publisher and run schema apply with --existing-rows publish, " +
-		"which has the rows without " + quoted(f.Mapping.SentAt) +
-		" published, or with --existing-rows skip, which marks them as published, also those that were never sent"
+}
+
+// historyAdvice comes without SQL, because only the user knows what the columns mean.
+func historyAdvice(f facts.Facts) string {
+	sentAt := quoted(f.Mapping.SentAt)
+	if f.IsServed() {
+		return "relays have served this table, so mapping such a column or skipping the rows could lose waiting events. " +
+			"If another publisher has sent some of them, stop it and set " + sentAt + " in those rows. " +
+			"Then run schema apply with --existing-rows publish, which has the rows without " + sentAt + " published"
+	}
+	advice := "map such a column if it marks only rows that have been sent: " +
+		"a time or a boolean as columns.sentAt, a status as columns.status of preset Relayfleet. " +
+		"Or stop the previous publisher and run schema apply with --existing-rows publish, which has the rows without " + sentAt +
+		" published, or with --existing-rows skip, which marks them as published, also those that were never sent. " +
+		"To leave a status unmapped, first carry it over: see docs/guides/existing-tables-recipes.md#a-table-with-a-status-column"
 	// The table has every column that relays need, yet their crash table is missing.
 	mayHaveLostCrashTable := len(f.Planned) == 0 && !f.Crashes().Exists && f.Crashes().InsteadOf == ""
 	if mayHaveLostCrashTable {
 		advice += ". If relays have served the table until " + f.Crashes().Name + " was dropped, choose publish"
 	}
-	return Finding{
-		Code: problem.StatusUnmapped, Severity: Blocking, Details: markerDetails(markers), Statements: statements, Advice: advice,
-		Message: "unmapped columns may mark rows as published: " + list(columns) +
-			". Claims by shard ignore them, so relays would publish those rows again",
-	}
+	return advice
 }
 
 // markerDetails names the likeliest markers for the status. It names only a few, because a Job's
@@ -99,11 +106,9 @@ const (
 
 // marker is an unmapped column that may mark rows as published.
 type marker struct {
-	column facts.Column
-	// isPublished is the SQL condition for rows that the column marks. Only knownMarkers have one.
-	isPublished string
-	evidence    evidence
-	timedOut    bool
+	column   facts.Column
+	evidence evidence
+	timedOut bool
 }
 
 // describe names the column for a message. It includes none of its values, because the message is
@@ -223,7 +228,7 @@ func judgeColumn(ctx context.Context, db *facts.Session, f facts.Facts, c facts.
 		}
 		isPublished := fmt.Sprintf(known.isPublished, quoted(c.Name))
 		if found, err := hasUnmarkedRow(ctx, db, f, isPublished); found || err != nil {
-			return marker{column: c, isPublished: isPublished, evidence: knownMarker}, err
+			return marker{column: c, evidence: knownMarker}, err
 		}
 	}
 	shape := f.Layout.Columns[c.Name]
