@@ -261,7 +261,7 @@ func (tc findingCase) test(t *testing.T, d database.Database) {
 		require.NotEmpty(t, found.Statements)
 		for _, statement := range found.Statements {
 			// One by one, because CONCURRENTLY cannot run in a transaction.
-			exec(statement)
+			exec(strings.Replace(statement, "YOUR CONDITION", "true", 1))
 		}
 	}
 	require.Nil(t, find(checkAll(t, checker), tc.code), "the finding is still there")

@@ -24,7 +24,29 @@ func RestoreMark(f facts.Facts, isPublished, isPublishedInSibling string) string
 		isInSibling := "tableoid NOT IN (SELECT relid FROM pg_partition_tree(" + literal(f.Table.SQL()) + "))"
 		updates += " " + fmt.Sprintf(update, f.Relation.Root, facts.And(isPublishedInSibling, notFailed, isInSibling))
 	}
-	return fmt.Sprintf("BEGIN; ALTER TABLE %[1]s ADD COLUMN IF NOT EXISTS relay_restored timestamptz; COMMIT; "+
-		"BEGIN; %[2]s ALTER TABLE %[1]s RENAME relay_restored TO %[3]s; COMMIT;",
+	const begin = "BEGIN; SET LOCAL lock_timeout = '3s'; "
+	return fmt.Sprintf(begin+"ALTER TABLE %[1]s ADD COLUMN IF NOT EXISTS relay_restored timestamptz; COMMIT; "+
+		begin+"%[2]s ALTER TABLE %[1]s RENAME relay_restored TO %[3]s; COMMIT;",
 		f.Relation.Root, updates, quoted(m.SentAt))
+}
+
+// InterimFlagDefault is the default of a flag while ClearMark runs, as PostgreSQL prints it.
+const InterimFlagDefault = "(NOT true)"
+
+// ClearMark returns the statement that fixes a column sentAt which is set in new rows. It makes
+// the changes to the column, and clears it in the rows that the user names as never sent.
+//
+// The changes are committed first, so that the application can write during the UPDATE. Until that
+// is done, the column has a default that marks no row, but for which the check still refuses it.
+// The placeholder has two words, because only a syntax error stops a DO block before it begins.
+func ClearMark(f facts.Facts, changes []string) string {
+	name, columns := f.Mapping.SentAt, f.Layout.Columns
+	unset, interim := "NULL", "nullif(now(), now())"
+	if columns.IsFlag(name) {
+		unset, interim = "false", InterimFlagDefault
+	}
+	return doBlock("clear_mark", facts.Fragments{
+		"Table": f.Relation.Root, "Column": quoted(name), "IsSet": columns.IsSet(name),
+		"Changes": changes, "Unset": unset, "Interim": interim,
+	})
 }

@@ -199,6 +199,7 @@ func FilterValues(f facts.Facts) []Finding {
 // row, as claims by shard require. A boolean may start as false instead.
 func StateColumns(f facts.Facts) []Finding {
 	var roles, columns, statements []string
+	markAdvice := ""
 	for _, mapped := range f.Mapping.MappedColumns() {
 		c, shape := f.Column(mapped.Column), f.Layout.Columns[mapped.Column]
 		if !isWritten(f, c.Name) || !f.Usable(c.Name) {
@@ -206,12 +207,19 @@ func StateColumns(f facts.Facts) []Finding {
 		}
 		changes, isBlank := changesForNull(c, shape), c.Default == "" && !shape.NotNull && !shape.DomainNotNull
 		if f.Layout.Columns.IsFlag(c.Name) && !c.Generated {
-			changes, isBlank = []string{"SET DEFAULT false"}, c.Default != "true"
+			changes, isBlank = []string{"SET DEFAULT false"}, c.Default != "true" && c.Default != ddl.InterimFlagDefault
 		}
 		if isBlank {
 			continue
 		}
 		roles, columns = append(roles, mapped.Role), append(columns, c.Name)
+		if c.Name == f.Mapping.SentAt && len(changes) > 0 {
+			statements = append(statements, ddl.ClearMark(f, changes))
+			markAdvice = ". If your application writes " + quoted(c.Name) + " with the insert, map another column. " +
+				"Otherwise stop any other publisher, replace YOUR CONDITION with one that holds for the rows that were never sent, " +
+				"and run the SQL outside a transaction"
+			continue
+		}
 		for _, change := range changes {
 			statements = append(statements, fmt.Sprintf("ALTER TABLE %s ALTER %s %s;", f.Relation.Root, quoted(c.Name), change))
 		}
@@ -226,7 +234,7 @@ func StateColumns(f facts.Facts) []Finding {
 		Advice: "map them to new names, which schema apply adds, or make them ordinary nullable columns without a default. " +
 			"Check the existing rows first: " +
 			"relays publish those, and only those, in which neither " +
-			quoted(f.Mapping.SentAt) + " nor " + quoted(f.Mapping.FailedAt) + " is set",
+			quoted(f.Mapping.SentAt) + " nor " + quoted(f.Mapping.FailedAt) + " is set" + markAdvice,
 	}}
 }
 
