@@ -197,6 +197,7 @@ func (s *docsShell) checkMigrationFromDebezium() {
 		type varchar(255) NOT NULL, payload jsonb);` + insert)
 	settings := strings.NewReplacer("name: outbox", "name: outboxevent", "Relayfleet", "Debezium").Replace(s.code("standalone/settings"))
 	s.write("relay.yaml", settings+s.code("ordering/spec"))
+	s.replace("YOUR STATUS", "'SENT'")
 	require.NotContains(s.t, s.run("migration/debezium", "tables/apply", "tables/check"), "warning Index")
 	s.sql(insert)
 	require.Equal(s.t, "SENT\nREADY", s.sql("SELECT status FROM outboxevent ORDER BY seq"))

@@ -74,7 +74,7 @@ func TestEventuateTram(t *testing.T) {
 	stopped := m.column("SELECT now()")[0]
 	backlog.writtenBy(app).run(t)
 	m.execAs("owner", block(t, "libraries/eventuate-columns"))
-	m.execAs("owner", strings.Replace(block(t, "libraries/eventuate-history"), "2020-01-31 12:00Z", stopped, 1))
+	m.execAs("owner", strings.Replace(block(t, "libraries/eventuate-history"), "YOUR POINT IN TIME", "'"+stopped+"'", 1))
 
 	records := m.publishWithTwo(m.suggestAndApply("eventuate.message", ""), app, "SELECT FROM eventuate.message WHERE published <> 1")
 	for i, r := range records {
@@ -109,7 +109,8 @@ func TestWatermill(t *testing.T) {
 				m.returnsRows(fmt.Sprintf(`SELECT true FROM %s WHERE offset_acked = (SELECT max("offset") FROM %s)`, offsets, table)))
 			subscriber.kill()
 			backlog.writtenBy(app).run(t)
-			m.execAs("owner", strings.ReplaceAll(block(t, "libraries/watermill-history"), "forwarder_topic", c.topic)+c.columns)
+			edits := strings.NewReplacer("forwarder_topic", c.topic, "YOUR CONSUMER GROUP", "''")
+			m.execAs("owner", edits.Replace(block(t, "libraries/watermill-history"))+c.columns)
 
 			headers := strings.Replace(block(t, "libraries/watermill-headers"), "column: message_uuid", "column: "+c.uuidColumn, 1)
 			records := m.publishWithTwo(m.suggestAndApply(table, headers), app, "SELECT FROM "+table+" WHERE published_at IS NULL")

@@ -17,7 +17,7 @@ import (
 func TestCloudEventsGuideContinuesTheQuickstart(t *testing.T) {
 	t.Parallel()
 	term := afterQuickstart(newLaptop(t))
-	const addColumn = "ALTER TABLE outbox ADD type text NOT NULL DEFAULT 'shop.OrderPlaced'"
+	const addColumn = "BEGIN; SET LOCAL lock_timeout = '3s'; ALTER TABLE outbox ADD type text NOT NULL DEFAULT 'shop.OrderPlaced'; COMMIT;"
 	require.Contains(t, read(t, "../../docs/guides/cloudevents-and-traces.md"), "`"+addColumn+"`")
 	term.exec(addColumn)
 	firstLines := slices.Collect(strings.Lines(guideBlock(t, "standalone/settings")))[:3]
@@ -55,7 +55,7 @@ func TestTablesOfTheGuidesServeTheFleetOfTheChecklist(t *testing.T) {
 func TestUpsertOfTheGuidePublishesTheLastVersionOfEachKey(t *testing.T) {
 	t.Parallel()
 	term := afterQuickstart(newLaptop(t))
-	term.exec("CREATE UNIQUE INDEX ON outbox (key) WHERE sent_at IS NULL")
+	term.exec("CREATE UNIQUE INDEX CONCURRENTLY ON outbox (key) WHERE sent_at IS NULL")
 	term.run("relayfleet relay").awaitLog("relay ready")
 	const keys, versions = 20, 5
 	for key := range keys {

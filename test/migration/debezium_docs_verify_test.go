@@ -51,7 +51,7 @@ func TestFromDebezium(t *testing.T) {
 	require.Positive(t, backfilled)
 	g.sql("UPDATE outboxevent SET next_attempt_at = 'infinity' WHERE id = '" + app.id(0) + "'") // As a relay blocks a row.
 	beforeDelete := app.count()
-	g.run("from-debezium/empty")
+	g.sql(strings.Replace(g.code("from-debezium/empty"), "YOUR CONDITION", "true", 1))
 	afterDelete := app.count() + 1 // One commit may not be counted yet.
 	g.run("from-debezium/wait")
 

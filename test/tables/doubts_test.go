@@ -43,8 +43,8 @@ func (u *user) requireQuestion(role string) {
 	require.Contains(u.t, refusal, "mapping.columns."+role)
 }
 
-func (u *user) answerWithSQL() {
-	u.runOfferedSQL()
+func (u *user) answerWithSQL(condition string) {
+	u.runOfferedSQL(condition, "--topic", "orders")
 	require.NotContains(u.t, u.suggest("--topic", "orders"), "ANSWER")
 }
 
@@ -65,7 +65,7 @@ func testSerializedTwice(u *user, columnType string) {
 	}
 	insert(`"{\"a\":\"é\"}"`)
 	u.requireQuestion("headers")
-	u.answerWithSQL()
+	u.answerWithSQL("")
 	insert(`{"a": "b"}`)
 	broken := []string{`"{cut"`}
 	if columnType != "jsonb" {
@@ -84,7 +84,7 @@ func testBrokenEnvelope(u *user) {
 	u.sql(`CREATE TABLE outbox (id serial PRIMARY KEY, payload text, sent bool);
 		INSERT INTO outbox (payload) VALUES ('{"headers":{"a":"b"},"body":"eyJuIjoxfQ=="}')`)
 	u.requireQuestion("payload")
-	u.answerWithSQL()
+	u.answerWithSQL("")
 	u.sql(`INSERT INTO outbox (payload) VALUES ('plain'), ('{"body":"?"}')`)
 	u.requirePublished("", `{"n":1} a=b`, "plain", `{"body":"?"}`)
 }
@@ -101,7 +101,7 @@ func testEmptyKeys(u *user) {
 	u.sql(`CREATE TABLE outbox (id serial PRIMARY KEY, partitionkey varchar(128), payload text, sent bool);
 		INSERT INTO outbox (partitionkey, payload) VALUES ('k', '1'), ('', '2')`)
 	u.requireQuestion("key")
-	u.answerWithSQL()
+	u.answerWithSQL("")
 	require.Contains(u.t, u.file(), "key: relay_key")
 	u.requirePublished("", "k 1", "2")
 }
@@ -121,7 +121,7 @@ func testClaimWithDueTime(u *user) {
 	require.Contains(u.t, u.suggest("--topic", "orders"), "ANSWER mapping.columns.status")
 	_, _, err := u.try(apply)
 	require.Error(u.t, err)
-	u.answerWithSQL()
+	u.answerWithSQL("false")
 	u.requirePublished("", "1", "2", "3", "4")
 }
 

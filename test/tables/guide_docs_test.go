@@ -46,7 +46,10 @@ func testMarkingUpToAPoint(u *user) {
 	assert.Contains(u.t, asOneLine(fields), "write relay_sent_at, and set provision.table.existingRows to Publish or Skip")
 	assert.NotContains(u.t, fields, "--existing-rows")
 
-	u.sql(blocks["existing-tables/mark"].Code)
+	mark := blocks["existing-tables/mark"].Code
+	u.requireUnanswered(mark)
+	require.Contains(u.t, u.suggest("--table", "OutboxEvent", "--topic", "orders"), "ANSWER mapping.columns.sentAt")
+	u.answerBlock(mark)
 	u.run(blocks["existing-tables/suggest"].Code)
 	u.requirePublished(publishRows, "1001", "1002")
 }

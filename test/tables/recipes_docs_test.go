@@ -86,8 +86,16 @@ func testUnmappedStatus(u *user) {
 
 	u.unmapStatus("{delivery: ExactlyOnce, ordering: {mode: Table}}")
 	u.run(strings.TrimSpace(code("existing-tables/dry-run")) + publishRows)
-	u.sql(code("existing-tables/status-marks"))
-	u.sql(code("existing-tables/status-trigger"))
+	marks := code("existing-tables/status-marks")
+	u.requireUnanswered(marks)
+	require.Contains(t, u.refused(code("existing-tables/apply")), "StatusUnmapped")
+	u.sql(guideAnswers.Replace(strings.Replace(marks, "YOUR FINISHED STATUSES", "'PENDING'", 1)))
+	require.Contains(t, u.refused(code("existing-tables/apply")), "StatusUnmapped")
+	u.sql(code("existing-tables/status-undo"))
+	u.answerBlock(marks)
+	counts := strings.TrimRight(marks[strings.Index(marks, "SELECT"):], ";\n")
+	require.Equal(t, []string{"PENDING", "INPROGRESS"}, u.column("SELECT status::text FROM ("+counts+") AS c WHERE will_be_sent > 0"))
+	u.answerBlock(code("existing-tables/status-trigger"))
 	out, said := u.run(apply + publishRows + " --role " + u.role)
 	assert.Contains(t, out+said, "FAILED row", "the old failure blocks the table")
 
@@ -120,7 +128,7 @@ func testUnmappingAServedStatus(u *user) {
 	u.edit("    nextAttemptAt: relay_retry_at")
 	require.Contains(u.t, u.refused(apply+publishRows), "MarkChanged")
 	require.True(u.t, u.runSQLOfChangedMark(wasRight))
-	u.sql(code("existing-tables/status-trigger"))
+	u.answerBlock(code("existing-tables/status-trigger"))
 	u.requirePublished(publishRows, "k first", "k second")
 }
 
@@ -250,20 +258,24 @@ func (p oldPublisher) testGoingBack(u *user) {
 	u.writeYAML("relay.yaml", file)
 	if p.unmapsStatus {
 		u.unmapStatus("")
-		u.sql(code("existing-tables/status-marks"))
+		applyForRole = strings.Replace(applyForRole, publishRows, "", 1)
+		u.answerBlock(code("existing-tables/status-marks"))
 	}
 	if p.hasTrigger {
-		u.sql(code("existing-tables/status-trigger"))
+		u.answerBlock(code("existing-tables/status-trigger"))
 	}
 	u.run(applyForRole)
 	u.drainAsRelay()
 	require.Len(t, u.records(), 1)
 	u.sql(`INSERT INTO "OutboxEvent" (payload) VALUES ('waiting')`)
 
-	if p.block != "" {
+	if p.unmapsStatus {
+		u.answerBlock(code("existing-tables/" + p.block))
+	} else if p.block != "" {
 		u.sql(code("existing-tables/" + p.block))
 	}
-	u.sqlForRole(code("existing-tables/back-remove"))
+	u.sql(code("existing-tables/back-remove"))
+	u.sqlForRole(code("existing-tables/back-revoke"))
 	assert.Equal(t, []string{"waiting"}, u.column(`SELECT payload FROM "OutboxEvent" WHERE `+p.waiting))
 	if p.hasOtherFleet {
 		require.NotEqual(t, rowsBefore, u.ownRows())

@@ -24,6 +24,8 @@ type shape struct {
 	ownTopic string
 	// statements is how many the user is offered. They are run, and the table is suggested again.
 	statements int
+	// condition replaces their placeholder.
+	condition string
 	// edit is the one line that the user writes. asked: the file is refused without it.
 	edit  string
 	asked bool
@@ -40,7 +42,7 @@ var shapes = []shape{
 	{file: "boolean_mark", table: "public.Outbox", preset: "Queue", records: []string{`k {"n": 1} eventType=Paid`}},
 	{file: "abandoned", table: "outbox", preset: "Queue", hasFailed: true, records: []string{`k {"n": 1} v=2 message_type=placed`}},
 	{file: "folded_names", table: "outbox", preset: "Queue", records: []string{`k {"n":1} a=b messagetype=EVENT correlationid=c1`}},
-	{file: "epoch_mark", table: `no."a.b: ""#c"""`, preset: "Queue", statements: 2, records: []string{`k {"n":1}`}},
+	{file: "epoch_mark", table: `no."a.b: ""#c"""`, preset: "Queue", statements: 2, condition: `"sent: at" > 0`, records: []string{`k {"n":1}`}},
 	{
 		file: "log", table: "log_orders", preset: "Queue", statements: 1,
 		edit: "  headers: [{name: _uuid, column: uuid}]", records: []string{`{"n":1} a=b _uuid=u1`},
@@ -62,10 +64,10 @@ var shapes = []shape{
 	{file: "jobs", table: "jobs", key: `""`, preset: "Relayfleet", asked: true, edit: "  filter: {column: queue, values: [events]}", records: []string{`{"n": 1}`}},
 	{file: "padded_status", table: "outbox", preset: "Relayfleet", records: []string{`3 {"n":1}`, `3 {"n":2}`}},
 	{file: "local_due_time", table: "outbox", preset: "Relayfleet", statements: 1, records: []string{`{"n":1}`}},
-	{file: "zero_time", table: "outbox", preset: "Queue", statements: 1, records: []string{`{"n":1}`}},
+	{file: "zero_time", table: "outbox", preset: "Queue", statements: 1, condition: "true", records: []string{`{"n":1}`}},
 	{file: "flag_and_time", table: "tb_outbox", preset: "Relayfleet", records: []string{`{"n":1}`}},
 	{file: "empty_partitioned", table: "events", preset: "Relayfleet", records: []string{`00000000-0000-4000-8000-000000000001 {"n":1}`}},
-	{file: "visibility_queue", table: "q_orders", preset: "Relayfleet", statements: 1, key: `""`, records: []string{`{"n": 1} a=b`}},
+	{file: "visibility_queue", table: "q_orders", preset: "Relayfleet", statements: 2, condition: "false", key: `""`, records: []string{`{"n": 1} a=b`}},
 	{file: "envelope", table: "bus.published", key: "Id", preset: "Relayfleet", ownTopic: "orders", statements: 2, records: []string{`901 {"n":1} msg-id=901`}},
 	{file: "forwarded", table: "forward", preset: "Relayfleet", ownTopic: "orders", statements: 3, records: []string{`{"n":1} a=b`}},
 	{
@@ -94,9 +96,14 @@ func TestExistingTables(t *testing.T) {
 		"empty keys":            testEmptyKeys, "long key": testLongKey, "comparison": testComparisonBeforeTheSwitch,
 		"unmapped status": testUnmappedStatus, "unmapping a served status": testUnmappingAServedStatus,
 		"comparison with a copy": testComparisonWithACopy,
+		"business column":        testBusinessColumnOnAServedTable, "due time and mark": testDueTimeAndMark,
+		"placeholders of other guides": testPlaceholdersOfOtherGuides,
 	}
 	for _, columnType := range effort.EveryNth(4, []string{"bytea", "text", "json", "jsonb"}) {
 		tests["recipes for "+columnType] = func(u *user) { testRecipesTakeAnyPayload(u, columnType) }
+	}
+	for _, definition := range effort.EveryNth(3, filledMarks) {
+		tests["filled mark "+definition] = func(u *user) { testFilledMark(u, definition) }
 	}
 	for name, p := range oldPublishers {
 		tests["back to "+name] = p.testGoingBack
@@ -131,7 +138,7 @@ func (s shape) test(u *user) {
 	}
 	said := u.suggest(flags...)
 	if s.statements > 0 {
-		require.Equal(t, s.statements, u.runOfferedSQL(), u.file())
+		require.Equal(t, s.statements, u.runOfferedSQL(s.condition, flags...), u.file())
 		said = u.suggest(flags...)
 	}
 	suggested := u.file()

@@ -90,11 +90,20 @@ func (u *user) file() string {
 var offeredSQL = regexp.MustCompile(`(?m)^ +#   (.*;)$`)
 
 // runOfferedSQL runs the statements in the comments of the settings, but not the preview of schema
-// apply.
-func (u *user) runOfferedSQL() int {
+// apply. If they ask for a condition, the suggestion must stay open until they have it.
+func (u *user) runOfferedSQL(condition string, suggestFlags ...string) int {
 	statements := offeredSQL.FindAllStringSubmatch(u.file(), -1)
+	block := ""
 	for _, statement := range statements {
-		u.sql(statement[1])
+		block += statement[1] + "\n"
+	}
+	if condition != "" {
+		u.requireUnanswered(block)
+		u.suggest(suggestFlags...)
+		require.Equal(u.t, statements, offeredSQL.FindAllStringSubmatch(u.file(), -1))
+	}
+	for _, statement := range statements {
+		u.sql(strings.Replace(statement[1], "YOUR CONDITION", condition, 1))
 	}
 	return len(statements)
 }

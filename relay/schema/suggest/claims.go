@@ -114,6 +114,9 @@ func (g *guesser) guessRowClaims(s state) {
 		g.mapColumn("sentAt", s.flag, "Relays set it together with the status.")
 	} else {
 		g.mapOrOmit("sentAt", s.sentTime, "Relays write the time of publication here.")
+		if s.sentTime != nil { // Relays would overwrite a time that the application fills.
+			g.alternatives[s.sentTime] = where(s.rivals, (*Column).isTime)
+		}
 	}
 	g.mapOrOmit("failedAt", failedAt, whyFailed)
 }

@@ -25,11 +25,12 @@ func (g *guesser) guessMark(s state) {
 	case s.mark.isTime() && s.mark.hasAge(func(seconds float64) bool { return seconds > g.zeroTimeAge() }):
 		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("Some rows have a zero time in %s, as Go and .NET write for no time. "+
 			"Relays take every time for published, so those events would be lost. "+
-			"Let the application write NULL, run this and suggest again.", name),
-			fmt.Sprintf("UPDATE %s SET %s = NULL WHERE %[2]s < '1971-01-01';", g.table.SQL(), s.mark.sql()))
+			"Let the application write NULL, run this and suggest again. "+
+			"Replace YOUR CONDITION with true if none of those rows has been sent, or else with one that holds for the unsent ones.", name),
+			fmt.Sprintf("UPDATE %s SET %s = NULL WHERE %[2]s < '1971-01-01' AND (YOUR CONDITION);", g.table.SQL(), s.mark.sql()))
 	case len(s.rivals) > 0:
 		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("Which column marks a published row: %s? "+
-			"They disagree in some rows, and relays publish every row without the mark.",
+			"Relays publish only the rows without the mark, so it must not be one that the application fills.",
 			columnList(append([]*Column{s.mark}, s.rivals...))))
 	case s.created == nil && s.mark == s.sentTime && isSetInEveryRow:
 		g.askColumn("sentAt", s.mark.Name, fmt.Sprintf("Every sampled row has a time in %s, "+
@@ -75,9 +76,8 @@ func (g *guesser) guessWithoutMark(s state) {
 	case unusable >= 0:
 		c := possible[unusable]
 		g.askColumn("sentAt", own, fmt.Sprintf("%s seems to mark published rows, but a mark must be a boolean or a timestamp. "+
-			"Stop the old publisher, run this and suggest again.", scalar(c.Name)),
-			g.addColumnSQL("sent_at", "timestamptz"),
-			fmt.Sprintf("UPDATE %s SET %s = now() WHERE %s IS NOT NULL;", g.table.SQL(), own, c.sql()))
+			"Stop the old publisher, run this and suggest again. %s Mind that a waiting row may have 0 or '' in place of NULL.",
+			scalar(c.Name), fillInCondition), g.addMarkSQL("sent_at", "timestamptz", "now()")...)
 	case len(possible) > 0:
 		g.askColumn("sentAt", own, fmt.Sprintf("Does one of these mark a published row: %s? Write its name. If none does, %s",
 			columnList(possible), answer))
@@ -88,6 +88,25 @@ func (g *guesser) guessWithoutMark(s state) {
 			g.waiting(func(int) bool { return true }))
 	}
 }
+
+// fillInCondition explains the placeholder of addMarkSQL.
+const fillInCondition = "Replace YOUR CONDITION with one that holds only for the rows that have been sent, or with false if there are none."
+
+// addMarkSQL returns two transactions that add the column relay_<ownName>, and give it the value in
+// the rows that the user names as sent. The application can write during the UPDATE. The column
+// gets its name last, so that the next suggestion never maps it unfilled.
+func (g *guesser) addMarkSQL(ownName, definition, value string) []string {
+	const begin = "BEGIN; SET LOCAL lock_timeout = '3s'; "
+	table, interim := g.table.SQL(), interimPrefix+ownName
+	return []string{
+		fmt.Sprintf(begin+"ALTER TABLE %s ADD IF NOT EXISTS %s %s; COMMIT;", table, interim, definition),
+		fmt.Sprintf(begin+"UPDATE %s SET %s = %s WHERE (YOUR CONDITION); ALTER TABLE %[1]s RENAME %[2]s TO %[4]s; COMMIT;",
+			table, interim, value, ownPrefix+ownName),
+	}
+}
+
+// interimPrefix begins the name of a column of addMarkSQL until it is filled.
+const interimPrefix = ownPrefix + "new_"
 
 // historyAge is the age from which a row may have been published long ago, instead of still
 // waiting.

@@ -13,8 +13,8 @@ type state struct {
 	// flag is a boolean and sentTime a timestamp that is set on published rows. mark is the column
 	// to rely on: relay_sent_at if it exists, else flag, else sentTime.
 	mark, flag, sentTime *Column
-	// rivals are other columns that seem to mean "published", and are set in rows where mark is
-	// not.
+	// rivals are other columns that seem to mean "published". They count even if they agree with
+	// mark, because a column that the application fills does so whenever no row waits.
 	rivals  []*Column
 	created *Column
 	// due is the time from which a row may be sent. delays says that the application uses it to
@@ -67,9 +67,7 @@ func (g *guesser) findRivals(s state) []*Column {
 	if s.flag != nil && s.sentTime != nil {
 		others = append(others, s.sentTime)
 	}
-	return where(others, func(c *Column) bool {
-		return g.anyRow(func(row int) bool { return c.isSet(row) && !s.mark.isSet(row) })
-	})
+	return others
 }
 
 func (g *guesser) anyRow(test func(row int) bool) bool {

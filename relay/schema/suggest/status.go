@@ -65,23 +65,18 @@ func (g *guesser) requireStatus(s state) statuses {
 	own := statuses{ready: "READY", sent: "SENT", failed: "FAILED"}
 	e := columnEntry("status", ownPrefix+"status", "Only claims in rows wait for a due time, and they need a status column.")
 	e.Kind = Prerequisite
-	e.SQL = []string{g.addColumnSQL("status", "text NOT NULL DEFAULT 'READY' CHECK ("+ownPrefix+"status IN ('READY', 'SENT', 'FAILED'))")}
-	switch {
+	const definition = "text NOT NULL DEFAULT 'READY' CHECK (%sstatus IN ('READY', 'SENT', 'FAILED'))"
+	e.SQL = g.addMarkSQL("status", fmt.Sprintf(definition, interimPrefix), "'SENT'")
+	e.Why += " Compare first. Then stop the old publisher, run this and suggest again. " + fillInCondition
+	switch possible := g.possibleMarks(); {
 	case g.looksLikeClaim(s):
 		e.Kind, e.assumed, e.Value = Question, e.Value, unanswered
-		e.Why += fmt.Sprintf(" "+claimMark+" Stop the old publisher and run this, which has every row published. "+
-			"If the rows with that time are published already, set their %sstatus to SENT. Then suggest again.",
-			scalar(s.mark.Name), ownPrefix)
+		e.Why += fmt.Sprintf(" "+claimMark, scalar(s.mark.Name))
 	case s.mark != nil:
-		e.Why += " Compare first, and run this only once the old publisher has stopped. " +
-			"Leave out the UPDATE if " + scalar(s.mark.Name) + " only means that a row is claimed."
-		e.SQL = []string{fmt.Sprintf("BEGIN; %s UPDATE %s SET %sstatus = 'SENT' WHERE %s IS NOT NULL; COMMIT;",
-			e.SQL[0], g.table.SQL(), ownPrefix, s.mark.sql())}
-	default:
-		e.Why += " Every row that the table has is then published."
-		if possible := g.possibleMarks(); len(possible) > 0 {
-			e.Why += " If one of these marks published rows, set their status to SENT: " + columnList(possible) + "."
-		}
+		e.Why += " They may be marked in " + columnList(append([]*Column{s.mark}, s.rivals...)) +
+			", but a time can also mean that a row is only claimed, and a waiting row may have a zero time in place of NULL."
+	case len(possible) > 0:
+		e.Why += " One of these may mark them: " + columnList(possible) + "."
 	}
 	g.add(e)
 	g.add(Entry{Key: "mapping.statuses", Value: own.yaml(), Why: "The values of that column."})
