@@ -143,11 +143,12 @@ func missingColumns(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 // name.
 func unmappedRecord(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	var roles, fields, candidates []string
+	camelCase := strings.NewReplacer("_at", "At", "_type", "Type", "_until", "Until")
 	for _, detail := range details {
 		if name, isCandidate := strings.CutPrefix(detail, problem.DetailCandidatePrefix); isCandidate {
 			candidates = append(candidates, name)
 		} else if detail != problem.DetailRecordUnmapped {
-			roles, fields = append(roles, detail), append(fields, strings.NewReplacer("_at", "At", "_type", "Type").Replace(detail))
+			roles, fields = append(roles, detail), append(fields, camelCase.Replace(detail))
 		}
 	}
 	return fmt.Sprintf("table %s lacks columns%s, which are not added, because its columns%s may hold their values: "+

@@ -137,7 +137,7 @@ func runPrintedFixes(t *testing.T, d database.Database, use schema.Use) []schema
 		require.Less(t, round, 10, "the statements do not help: %v", findings)
 		for _, f := range findings {
 			for _, statement := range f.Statements {
-				_, err := d.Owner.Exec(t.Context(), statement)
+				_, err := d.Owner.Exec(t.Context(), strings.ReplaceAll(statement, "WAS_RIGHT", "true"))
 				require.NoError(t, err, "%s: %s", f.Code, statement)
 				printed = true
 			}

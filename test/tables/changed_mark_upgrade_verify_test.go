@@ -77,5 +77,5 @@ func (f changedFleet) upgrade(u *user, withPrevious string) {
 		u.run(apply)
 	}
 	u.publish("after", drain)
-	require.ElementsMatch(u.t, []string{"k before", "k waiting", "k after"}, u.records())
+	require.ElementsMatch(u.t, []string{"k before", "k waiting", "k after"}, withoutHeaders(u.records()))
 }

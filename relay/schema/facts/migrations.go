@@ -70,17 +70,25 @@ func (f Facts) isInput(mapped settings.MappedColumn) bool {
 	if f.WasComplete() && strings.HasPrefix(mapped.Column, OwnPrefix) {
 		return false
 	}
+	if f.changesKindOfClaims() { // The other kind needs columns that the table has never had.
+		return mapped.Role == "key"
+	}
 	switch mapped.Role {
 	case "created_at":
 		return f.Use.Preset != string(settings.PresetDebezium) // Its records have no header created-at.
 	case "sequence":
 		return f.WasComplete()
 	case "priority", "next_attempt_at": // Only claims in rows have priorities, and wait for a due time.
-		byShard, inRows := f.indexedClaims()
-		comesFromShards := byShard && !inRows
-		return f.WasComplete() && !f.Mapping.ByShard() && !comesFromShards
+		return f.WasComplete() && !f.Mapping.ByShard()
 	}
 	return slices.Contains(contentRoles, mapped.Role)
+}
+
+// changesKindOfClaims says whether the settings claim by shard and all indexes are for claims in
+// rows, or the reverse.
+func (f Facts) changesKindOfClaims() bool {
+	byShard, inRows := f.IndexedClaims()
+	return byShard != inRows && byShard != f.Mapping.ByShard()
 }
 
 // IsStrippedByORM says whether a migration has dropped the relays' state columns. It has then

@@ -3,6 +3,7 @@ package rules
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema/ddl"
@@ -14,11 +15,27 @@ import (
 func hasLostMark(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
 	mayKeepMarkedRows := !f.DeletesAtOnce() || f.Adoption.State == facts.SkipRows || hasLostChoice(f)
 	lacksMark := f.Mapping.ByShard() && f.IsPlanned(f.Mapping.SentAt)
-	if !lacksMark || !mayKeepMarkedRows || !f.WasServed() {
+	if !lacksMark || !f.WasServed() {
 		return false, nil
 	}
-	hasRows, err := facts.HasRow(ctx, db, f, "true")
+	searches := []string{"true"}
+	if !mayKeepMarkedRows {
+		searches = marksInNewerColumns(f)
+	}
+	hasRows, err := hasAnyRow(ctx, db, f, searches)
 	return hasRows, facts.UnlessDenied(err)
+}
+
+// marksInNewerColumns returns a condition for each column into which a migration may have copied
+// the marks of a previous publisher before it dropped sentAt.
+func marksInNewerColumns(f facts.Facts) (conditions []string) {
+	for _, c := range f.UnmappedColumns() {
+		mayBeUnset := f.Layout.Columns.IsFlag(c.Name) || !f.Layout.Columns[c.Name].NotNull
+		if fitsRole(f, c, "sent_at") && mayBeUnset && slices.Contains(f.Losses.NewerColumns, c.Name) {
+			conditions = append(conditions, f.Layout.Columns.IsSet(c.Name))
+		}
+	}
+	return conditions
 }
 
 // hasLostChoice says whether a migration has also dropped the record of whether rows were skipped.

@@ -36,7 +36,29 @@ func inputCandidates(f facts.Facts) map[string][]string {
 			candidates[role] = ddl.Distinct(names)
 		}
 	}
+	for role, name := range map[string]string{"lease_until": f.Mapping.LeaseUntil, "failed_at": f.Mapping.FailedAt} {
+		if tied := tiedToStatus(f, role); f.IsPlanned(name) && len(tied) > 0 {
+			candidates[role] = tied
+		}
+	}
 	return candidates
+}
+
+// tiedToStatus returns the unmapped columns that suit the role, and that a CHECK ties to the status
+// of a served table. Such a CHECK follows a renamed lease, and would refuse claims with a new one.
+func tiedToStatus(f facts.Facts, role string) (names []string) {
+	if _, inRows := f.IndexedClaims(); !inRows {
+		return nil
+	}
+	for _, c := range f.UnmappedColumns() {
+		ties := func(k facts.Constraint) bool {
+			return len(k.Columns) == 2 && slices.Contains(k.Columns, c.Name) && slices.Contains(k.Columns, f.Mapping.Status)
+		}
+		if fitsRole(f, c, role) && slices.ContainsFunc(f.Constraints, ties) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
 }
 
 // fitsRole says whether the column's type suits the role.
@@ -94,9 +116,9 @@ func adviseCandidates(f facts.Facts, mapped settings.MappedColumn, candidates []
 func candidateDetails(f facts.Facts, candidates map[string][]string) []string {
 	const maxNamed = 12
 	var roles, columns []string
-	for _, role := range f.MissingInputs() {
-		for _, name := range candidates[role] {
-			roles, columns = append(roles, role), append(columns, problem.DetailCandidatePrefix+name)
+	for _, mapped := range f.Mapping.MappedColumns() {
+		for _, name := range candidates[mapped.Role] {
+			roles, columns = append(roles, mapped.Role), append(columns, problem.DetailCandidatePrefix+name)
 		}
 	}
 	columns = ddl.Distinct(columns)

@@ -1,5 +1,5 @@
--- Counts the table's dropped columns, and says whether it was prepared for relays. An ORM that drops
--- the relays' columns, indexes and tables leaves their trigger and autovacuum settings in place.
+-- Counts the table's dropped columns, and says whether it was prepared for relays. An ORM that
+-- drops the relays' columns, indexes and tables leaves their trigger and autovacuum settings.
 /* relayfleet:check_lost_column */
 SELECT d.dropped_columns,
        ARRAY(SELECT a.attname::text FROM pg_attribute AS a WHERE a.attrelid = c.oid AND a.attnum > d.newest) AS newer_columns,
