@@ -25,6 +25,15 @@ func TestKindNeedsRootfulDocker(t *testing.T) {
 	c.succeeds("hack/cluster/cluster type", "kind\n")
 }
 
+func TestRootlessPodmanCountsAsNoDocker(t *testing.T) {
+	c := newCheckout(t)
+	const refused = "Use another engine.\nnone\n"
+	for answer, want := range map[string]string{"echo true": refused, "exit 125": refused, "echo false": "kind\n"} {
+		c.fake("bin/docker", `case $* in info) ;; *.Host.Security.Rootless*) `+answer+` ;; *) exit 125 ;; esac`)
+		c.succeeds("hack/cluster/cluster type", want)
+	}
+}
+
 func TestPodsOfDockerDesktopReachTheHostByName(t *testing.T) {
 	c := newCheckout(t)
 	c.serveReleases()
