@@ -94,6 +94,11 @@ func TestWorkflowsRunEveryArea(t *testing.T) {
 	require.ElementsMatch(t, areas, scheduled)
 }
 
+// A Go that is newer than the toolchain of go.mod ignores that line, and newcomers often have one.
+func TestOneJobUsesTheStableGo(t *testing.T) {
+	require.Contains(t, read(t, ".github/workflows/ci.yaml"), "go-version: stable")
+}
+
 // newCheckoutWithChecks has a go command that only prints its arguments.
 func newCheckoutWithChecks(t *testing.T, checks string) checkout {
 	t.Helper()

@@ -31,7 +31,7 @@ jobs:
         cache: false
     - run: make docs
 
-  # As on a fresh clone: without root, and without the programs that the scripts install.
+  # As on a fresh clone: with the current Go, without root, and without the programs that the scripts install.
   plain:
     name: go test
     runs-on: ubuntu-24.04
@@ -44,7 +44,7 @@ jobs:
         persist-credentials: false
     - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
       with:
-        go-version-file: go.mod
+        go-version: stable
     - run: PATH=$(go env GOROOT)/bin CGO_ENABLED=0 go test ./...
 
   check:
