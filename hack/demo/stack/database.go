@@ -41,6 +41,10 @@ func (s *Stack) FreshDatabase(ctx context.Context, database string) (Database, e
 	if err := s.database.CreateRole(ctx, database); err != nil {
 		return Database{}, err
 	}
+	// The guides begin by creating a role for the relays, and readers try them with this login.
+	if err := s.database.AllowCreateRole(ctx, database); err != nil {
+		return Database{}, err
+	}
 	if err := s.database.CreateDatabase(ctx, database, database); err != nil {
 		return Database{}, err
 	}

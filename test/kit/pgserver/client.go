@@ -40,6 +40,14 @@ func (s *Server) CreateRole(ctx context.Context, name string) error {
 	return nil
 }
 
+// AllowCreateRole lets a role create other roles.
+func (s *Server) AllowCreateRole(ctx context.Context, role string) error {
+	if err := s.execute(ctx, "ALTER ROLE "+quote(role)+" CREATEROLE"); err != nil {
+		return fmt.Errorf("let role %s create roles: %w", role, err)
+	}
+	return nil
+}
+
 // ChangePassword gives a role another random password, which URL then knows.
 func (s *Server) ChangePassword(ctx context.Context, role string) error {
 	if err := s.setPassword(ctx, "ALTER", role); err != nil {
