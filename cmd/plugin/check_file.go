@@ -35,8 +35,16 @@ func readManifests(path string, stdin io.Reader) (file manifestFile, err error) 
 		return file, err
 	}
 	// Windows programs write a byte order mark, and PowerShell writes UTF-16.
-	text := transform.NewReader(bytes.NewReader(data), unicode.BOMOverride(unicode.UTF8.NewDecoder()))
-	decoder := utilyaml.NewYAMLOrJSONDecoder(text, 4096)
+	text, _, err := transform.Bytes(unicode.BOMOverride(unicode.UTF8.NewDecoder()), data)
+	if err != nil {
+		return file, err
+	}
+	for _, d := range settings.SplitDocuments(text) {
+		if err := d.CheckOneObject(); err != nil {
+			file.problems = append(file.problems, err)
+		}
+	}
+	decoder := utilyaml.NewYAMLOrJSONDecoder(bytes.NewReader(text), 4096)
 	for number := 1; ; number++ {
 		var document json.RawMessage
 		err := decoder.Decode(&document)

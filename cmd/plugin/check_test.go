@@ -187,3 +187,11 @@ func TestCheckWithoutRightsSaysWhatItLeftOut(t *testing.T) {
 	require.Contains(t, stdout, `unknown field "spec.bachSize"`)
 	require.Contains(t, stdout, "relay: leaseDurationSeconds")
 }
+
+func TestCheckNamesAForgottenSeparator(t *testing.T) {
+	file, err := readManifests("-", strings.NewReader("kind: OutboxRelay\n---\nkind: OutboxRelay\nkind: ConfigMap\n"))
+	require.NoError(t, err)
+	require.Len(t, file.fleets, 1)
+	require.Len(t, file.problems, 1)
+	require.ErrorContains(t, file.problems[0], "--- missing")
+}

@@ -37,6 +37,9 @@ func Check(ctx context.Context, file []byte) (valid []string, err error) {
 }
 
 func (d document) check(ctx context.Context, kinds []kind) (valid []string, err error) {
+	if err := d.CheckOneObject(); err != nil {
+		return nil, err
+	}
 	objects, err := d.objects()
 	if err != nil {
 		return nil, cmp.Or(d.WithFileLines(settings.CheckSpaces(d.Text)), fmt.Errorf("the document at line %d: %w", d.Line, err))

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 
 	yamlv2 "go.yaml.in/yaml/v2"
@@ -73,6 +74,38 @@ func (d Document) WithFileLines(err error) error {
 	}))
 }
 
+// CheckOneObject returns an error if the document joins an OutboxRelay or OutboxReplay with another
+// object. Parsers keep the last value of a repeated key, so the first object would go unnoticed.
+func (d Document) CheckOneObject() error {
+	var object yamlv2.MapSlice // It keeps repeated keys, and leaves out those of a merge (<<).
+	if !bytes.Contains(d.Text, []byte("OutboxRe")) || yamlv2.Unmarshal(d.Text, &object) != nil {
+		return nil //nolint:nilerr // The callers word syntax errors.
+	}
+	if len(valuesOf(object, "kind")) > 1 && hasOwnKind(object) {
+		return fmt.Errorf(`the document at line %d sets "kind" when it already has one: is a --- missing between two objects?`, d.Line)
+	}
+	return nil
+}
+
+// hasOwnKind reports whether the value is an OutboxRelay or OutboxReplay, or a List that has one.
+func hasOwnKind(value any) bool {
+	if list, isList := value.([]any); isList {
+		return slices.ContainsFunc(list, hasOwnKind)
+	}
+	object, _ := value.(yamlv2.MapSlice)
+	kinds := valuesOf(object, "kind")
+	return slices.Contains(kinds, "OutboxRelay") || slices.Contains(kinds, "OutboxReplay") || hasOwnKind(valuesOf(object, "items"))
+}
+
+func valuesOf(object yamlv2.MapSlice, key string) (values []any) {
+	for _, entry := range object {
+		if entry.Key == key {
+			values = append(values, entry.Value)
+		}
+	}
+	return values
+}
+
 // SplitDocuments returns the documents of a file of manifests.
 func SplitDocuments(file []byte) []Document {
 	starts := jsonStarts(file)
@@ -83,13 +116,16 @@ func SplitDocuments(file []byte) []Document {
 	line := 1
 	for i, end := range append(starts[1:], len(file)) {
 		text := file[starts[i]:end]
+		if bytes.HasPrefix(text, []byte("---#")) {
+			text = text[len("---"):] // kubectl splits here, but a YAML parser needs a space before the comment.
+		}
 		documents = append(documents, Document{line, text})
 		line += bytes.Count(text, []byte("\n"))
 	}
 	return documents
 }
 
-var separator = regexp.MustCompile(`(?m)^---(\s|$)`)
+var separator = regexp.MustCompile(`(?m)^---(\s|#|$)`)
 
 func yamlStarts(file []byte) []int {
 	starts := []int{0}

@@ -64,6 +64,9 @@ func findManifest(file []byte, fleet Fleet) (manifest, error) {
 		if !bytes.Contains(d.Text, []byte("OutboxRelay")) {
 			continue
 		}
+		if err := d.CheckOneObject(); err != nil {
+			return manifest{}, err
+		}
 		var m manifest
 		err := yaml.Unmarshal(d.Text, &m)
 		relays := slices.DeleteFunc(append(m.Items, m), func(m manifest) bool { return m.Kind != "OutboxRelay" })

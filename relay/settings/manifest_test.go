@@ -21,6 +21,7 @@ func TestManifestsAsUsersHaveThem(t *testing.T) {
 		"kind: List\nitems:\n- " + orders + "\n- " + other,
 		"kind: Service\nmetadata: {labels: {app: a, app: a}}\n---\nkind: Odd\nspec: [1]\n---\n" + orders,
 		"kind: ScaledObject\nmetadata: {labels: {app: a, app: a}}\nspec: {scaleTargetRef: {kind: OutboxRelay}}\n---\n" + orders,
+		"---# ours\nkind: Secret\n---# next\n" + orders,
 		with("orders", "renamed-by-kustomize"),
 		with("table: app.events", "tableRef: {schema: app, name: events}"),
 		with("key: sku", "<<: {key: id}, key: sku"),
@@ -40,6 +41,8 @@ func TestManifestsAsUsersHaveThem(t *testing.T) {
 		{"kind: Secret\n---\nkind: OutboxRelay\nspec:\n\ttopic: t", "line 5: has a tab"},
 		{"kind: List\nitems:\n- " + with("topic:", "mapping: {}, topic:"), `key "mapping" already set`},
 		{with("topic:", "schemaRegistry: {url: 'https://localhost'}, topic:"), "must be in the settings too"},
+		{other + "\n---\nkind: OutboxRelay\nspec: {}\nkind: ConfigMap\n", "--- missing"},
+		{"kind: Secret\n---# next\nkind: OutboxRelay\nspec:\n\ttopic: t", "line 5: has a tab"},
 		{"spec: {}", "pass the whole resource"},
 		{other + "\n---\n" + other, `0 of them are the fleet "shop/orders"`},
 	} {
