@@ -245,7 +245,7 @@ var Catalog = []Condition{
 			},
 			{
 				ReasonMarkUnconfirmed, "True",
-				"Warning: the mapping and the table's indexes disagree about which rows are published, " +
+				"Warning: the mapping and the table's indexes disagree about which rows have been sent, " +
 					"so new events may never be sent. Retention pauses if it could delete them.",
 				"Correct `spec.mapping`, or [confirm the change](../guides/tables.md#change-what-marks-a-row-as-published).",
 			},
