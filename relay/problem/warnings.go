@@ -15,7 +15,8 @@ var (
 		Message: "spec.mapping tells its published rows by another mark than its indexes do, " +
 			"so new events may never be sent, and retention pauses if it could delete them: correct spec.mapping, or confirm the change",
 		Meaning: "The mapping has [another mark](../guides/tables.md#change-what-marks-a-row-as-published) than the relays' indexes, " +
-			"but no row would be sent again. Retention pauses if it could delete unsent events. Only running relays report this as a warning.",
+			"but no row would be sent again. Retention pauses if it could delete unsent events. " +
+			"Only running relays report this as a warning.",
 	}, Row{
 		Dependency: Schema, Severity: Blocking, Recovery: NeedsUser,
 		Message: "spec.mapping changes what marks a row of table {table} as published{markChange}: correct spec.mapping, " +

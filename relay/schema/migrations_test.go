@@ -55,6 +55,13 @@ func TestRepairAddsOnlyColumnsThatCannotHaveBeenRenamed(t *testing.T) {
 			queue, "a real, b real", "ALTER TABLE outbox DROP a, DROP b; ALTER TABLE outbox RENAME topic TO x; ALTER TABLE outbox RENAME attempts TO n",
 			`"x": set mapping.columns.topic`,
 		},
+		"stripped beside a new time": {
+			queue, "weight real", dropState + ", DROP sent_at, ADD seen_at timestamptz; INSERT INTO outbox (seen_at) VALUES (now())", "",
+		},
+		"a CHECK about another status": {
+			inRows, "status text", "ALTER TABLE outbox DROP failed_at, ADD x timestamptz CHECK (status <> 'VOID' OR x IS NOT NULL)", "",
+		},
+		"lease":         {inRows, "status text", "ALTER TABLE outbox RENAME lease_until TO x", `"x": set mapping.columns.leaseUntil`},
 		"topic":         {queue, "weight real", "ALTER TABLE outbox RENAME topic TO x", `"x": set mapping.columns.topic`},
 		"due time":      {inRows, "status text", "ALTER TABLE outbox RENAME next_attempt_at TO x", `"x": set mapping.columns.nextAttemptAt`},
 		"sequence":      {numbered, "position bigserial", "ALTER TABLE outbox RENAME position TO x", `"x": set mapping.columns.sequence`},

@@ -14,15 +14,17 @@ import (
 // The comments hold no name or value of the user's, because a line break there would end them.
 const (
 	beforeChangeOfMark = `-- Run nothing if the NEW mapping is the mistake, and correct it instead. Otherwise suspend the fleet first.
--- An earlier mark calls every status sent that it does not map, so reset waiting rows of such a status to its ready value.
+-- A status that the earlier mapping did not name counts as sent, so reset waiting rows of such a status to its ready value.
 -- This query shows how the marks sort the rows.
 `
 	markQuestion = `-- Was the earlier mark right about which rows have been sent? Replace WAS_RIGHT below with your answer.
---   true:  rows that either mark calls sent will never be sent, and FAILED rows stay FAILED.
---   false: no row changes, and relays will send every row that the new mark calls waiting.
--- Then run schema apply, which builds the indexes of the new mark.
+--   true:  %s
+--   false: no row changes. Relays will send every row that the new mark calls waiting, and no other.
+-- Then run schema apply at once: it builds the indexes that guard the new mark.
 `
-	newStatusQuestion = "-- Only if rows already have a new status: replace WERE_SENT with true if they have been sent, or else with false."
+	meaningOfTrue            = "rows that either mark calls sent will never be sent, and FAILED rows stay FAILED."
+	meaningOfTrueForStatuses = "it was right until the values changed. Its waiting and FAILED rows get their new status."
+	newStatusQuestion        = "-- Only if rows already have a new status: replace WERE_SENT with true if they have been sent, or else with false."
 )
 
 // ChangeMark returns the SQL by which a user confirms the mark of the settings. It fails until the
@@ -46,7 +48,15 @@ func ChangeMark(f facts.Facts, earlier []facts.Mark) []string {
 	}
 	steps = slices.Concat(steps, []string{dropIndexesOf(f, earlier)}, complete)
 	block := quoteBlock("change_mark", "BEGIN\n"+strings.Join(indented(steps), "\n")+"\nEND ")
-	return slices.Concat([]string{beforeChangeOfMark + countByMarks(f, earlier)}, prepare, []string{markQuestion + block})
+	question := fmt.Sprintf(markQuestion, meaningOfTrue)
+	if !slices.ContainsFunc(earlier, func(m facts.Mark) bool { return !sharesStatusColumn(f, m) }) {
+		question = fmt.Sprintf(markQuestion, meaningOfTrueForStatuses)
+	}
+	return slices.Concat([]string{beforeChangeOfMark + countByMarks(f, earlier)}, prepare, []string{question + block})
+}
+
+func sharesStatusColumn(f facts.Facts, m facts.Mark) bool {
+	return m.Status != "" && m.Status == f.Mapping.Status
 }
 
 // stageColumns returns the statements that add the missing columns before and after the UPDATEs.
@@ -118,7 +128,8 @@ func earlierLabel(n int) string {
 func stateUnder(f facts.Facts, m facts.Mark) string {
 	if m.Status != "" {
 		waiting, failed, published := m.States(f.Layout.Columns)
-		return fmt.Sprintf("CASE WHEN %s THEN 'waiting' WHEN %s THEN 'FAILED' WHEN %s THEN 'sent' END", waiting, failed, published)
+		return fmt.Sprintf("CASE WHEN %s THEN 'waiting' WHEN %s THEN 'FAILED' WHEN %s THEN 'sent or unmapped' END",
+			waiting, failed, published)
 	}
 	isSet := func(column string) string {
 		if f.IsPlanned(column) {
@@ -172,7 +183,7 @@ func carryToRows(f facts.Facts, earlier facts.Mark) []string {
 	isWaiting, isFailed, _ := f.Mark().States(f.Layout.Columns)
 	isResent := facts.And(wasPublished, "("+isWaiting+" OR "+isFailed+")")
 	failed := literal(cmp.Or(m.Failed, m.Ready))
-	if earlier.Status != m.Status {
+	if !sharesStatusColumn(f, earlier) {
 		return []string{
 			update(f, m.Status, literal(m.Sent), isResent),
 			update(f, m.Status, failed, wasFailed, isWaiting+" IS NOT FALSE"),

@@ -55,8 +55,8 @@ func (f Facts) IndexedMark(i Index) (_ Mark, isFound bool) {
 	return m, true
 }
 
-// IndexedClaims says for which kinds of claims the table has indexes.
-func (f Facts) IndexedClaims() (byShard, inRows bool) {
+// indexedClaims says for which kinds of claims the table has indexes.
+func (f Facts) indexedClaims() (byShard, inRows bool) {
 	for _, i := range f.Indexes {
 		if m, isFound := f.markOfPredicate(i); isFound {
 			byShard, inRows = byShard || m.Status == "", inRows || m.Status != ""
@@ -67,7 +67,7 @@ func (f Facts) IndexedClaims() (byShard, inRows bool) {
 
 // HasRelayIndexes says whether any index shows a mark.
 func (f Facts) HasRelayIndexes() bool {
-	byShard, inRows := f.IndexedClaims()
+	byShard, inRows := f.indexedClaims()
 	return byShard || inRows
 }
 

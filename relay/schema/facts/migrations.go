@@ -87,7 +87,7 @@ func (f Facts) isInput(mapped settings.MappedColumn) bool {
 // changesKindOfClaims says whether the settings claim by shard and all indexes are for claims in
 // rows, or the reverse.
 func (f Facts) changesKindOfClaims() bool {
-	byShard, inRows := f.IndexedClaims()
+	byShard, inRows := f.indexedClaims()
 	return byShard != inRows && byShard != f.Mapping.ByShard()
 }
 

@@ -29,9 +29,12 @@ func hasLostMark(ctx context.Context, db *facts.Session, f facts.Facts) (bool, e
 // marksInNewerColumns returns a condition for each column into which a migration may have copied
 // the marks of a previous publisher before it dropped sentAt.
 func marksInNewerColumns(f facts.Facts) (conditions []string) {
+	if f.IsPlanned(f.Mapping.NextAttemptAt) { // An ORM has dropped all columns that its model lacks.
+		return nil
+	}
 	for _, c := range f.UnmappedColumns() {
-		mayBeUnset := f.Layout.Columns.IsFlag(c.Name) || !f.Layout.Columns[c.Name].NotNull
-		if fitsRole(f, c, "sent_at") && mayBeUnset && slices.Contains(f.Losses.NewerColumns, c.Name) {
+		startsUnset := c.Default == "false" || (c.Default == "" && !f.Layout.Columns[c.Name].NotNull)
+		if fitsRole(f, c, "sent_at") && startsUnset && slices.Contains(f.Losses.NewerColumns, c.Name) {
 			conditions = append(conditions, f.Layout.Columns.IsSet(c.Name))
 		}
 	}

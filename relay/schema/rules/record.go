@@ -36,25 +36,28 @@ func inputCandidates(f facts.Facts) map[string][]string {
 			candidates[role] = ddl.Distinct(names)
 		}
 	}
-	for role, name := range map[string]string{"lease_until": f.Mapping.LeaseUntil, "failed_at": f.Mapping.FailedAt} {
-		if tied := tiedToStatus(f, role); f.IsPlanned(name) && len(tied) > 0 {
-			candidates[role] = tied
+	for _, mapped := range f.Mapping.MappedColumns() {
+		if tied := tiedToStatus(f, mapped); len(tied) > 0 {
+			candidates[mapped.Role] = tied
 		}
 	}
 	return candidates
 }
 
-// tiedToStatus returns the unmapped columns that suit the role, and that a CHECK ties to the status
-// of a served table. Such a CHECK follows a renamed lease, and would refuse claims with a new one.
-func tiedToStatus(f facts.Facts, role string) (names []string) {
-	if _, inRows := f.IndexedClaims(); !inRows {
+// tiedToStatus returns the candidates for a missing lease or failedAt: the unmapped times that a
+// CHECK ties to the status inProgress or failed. Such a CHECK follows a renamed column, and would
+// refuse the relays' writes to a new one.
+func tiedToStatus(f facts.Facts, mapped settings.MappedColumn) (names []string) {
+	status := map[string]string{"lease_until": f.Mapping.InProgress, "failed_at": f.Mapping.Failed}[mapped.Role]
+	if status == "" || !f.IsPlanned(mapped.Column) || !f.HasRelayIndexes() {
 		return nil
 	}
 	for _, c := range f.UnmappedColumns() {
 		ties := func(k facts.Constraint) bool {
-			return len(k.Columns) == 2 && slices.Contains(k.Columns, c.Name) && slices.Contains(k.Columns, f.Mapping.Status)
+			return slices.Contains(k.Columns, c.Name) && slices.Contains(k.Columns, f.Mapping.Status) &&
+				strings.Contains(k.Expression, status)
 		}
-		if fitsRole(f, c, role) && slices.ContainsFunc(f.Constraints, ties) {
+		if fitsRole(f, c, mapped.Role) && slices.ContainsFunc(f.Constraints, ties) {
 			names = append(names, c.Name)
 		}
 	}
