@@ -345,11 +345,11 @@ func (f *migratedFleet) requireExplanation() {
 	case "status", "sentAt", "failedAt":
 		codes = append(codes, "MarkChanged")
 	}
-	explanation := ""
+	var explanation strings.Builder
 	for _, finding := range report.Findings {
 		if slices.Contains(codes, finding.Code) {
-			explanation += fmt.Sprintln(finding.Message, finding.Advice)
+			fmt.Fprintln(&explanation, finding.Message, finding.Advice)
 		}
 	}
-	assert.Regexp(f.t, `\b`+name+`\b`, strings.ReplaceAll(explanation, `"`, ""), "no finding of %v says why the events wait: %s", codes, out)
+	assert.Regexp(f.t, `\b`+name+`\b`, strings.ReplaceAll(explanation.String(), `"`, ""), "no finding of %v says why the events wait: %s", codes, out)
 }

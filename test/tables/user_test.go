@@ -93,12 +93,12 @@ var offeredSQL = regexp.MustCompile(`(?m)^ +#   (.*;)$`)
 // apply. If they ask for a condition, the suggestion must stay open until they have it.
 func (u *user) runOfferedSQL(condition string, suggestFlags ...string) int {
 	statements := offeredSQL.FindAllStringSubmatch(u.file(), -1)
-	block := ""
+	var block strings.Builder
 	for _, statement := range statements {
-		block += statement[1] + "\n"
+		block.WriteString(statement[1] + "\n")
 	}
 	if condition != "" {
-		u.requireUnanswered(block)
+		u.requireUnanswered(block.String())
 		u.suggest(suggestFlags...)
 		require.Equal(u.t, statements, offeredSQL.FindAllStringSubmatch(u.file(), -1))
 	}
