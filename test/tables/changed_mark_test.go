@@ -65,11 +65,16 @@ func (u *user) runSQLOfChangedMark(answer *strings.Replacer) (isPrinted bool) {
 
 // rowsAsJSON leaves NULLs out, so that a new, empty column makes no difference.
 func (u *user) rowsAsJSON() []string {
-	return database.Query[[]string](u.t, u.db, "SELECT array_agg(jsonb_strip_nulls(to_jsonb(o))::text ORDER BY id) FROM outbox AS o")
+	return database.Query[[]string](u.t, u.db, "SELECT array_agg(jsonb_strip_nulls(to_jsonb(o))::text ORDER BY id) FROM "+
+		pgx.Identifier{u.configuredTable()}.Sanitize()+" AS o")
 }
 
 func (u *user) indexDefinitions() []string {
-	return database.Query[[]string](u.t, u.db, "SELECT array_agg(indexdef ORDER BY indexname) FROM pg_indexes WHERE tablename = 'outbox'")
+	return database.Query[[]string](u.t, u.db, "SELECT array_agg(indexdef ORDER BY indexname) FROM pg_indexes WHERE tablename = $1", u.configuredTable())
+}
+
+func (u *user) configuredTable() string {
+	return u.parseYAML(u.file())["table"].(map[string]any)["name"].(string)
 }
 
 // renameIndexes renames the indexes that match a pattern.
