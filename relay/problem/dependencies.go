@@ -293,12 +293,13 @@ var (
 	StatusUnmapped = define("StatusUnmapped", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "in table {table}, {markers} may mark published rows: copy the suggested fields first, and check that they map it; " +
-			"if it means something else, set spec.provision.table.existingRows, " +
+			"if it means something else, or relays have served the table, leave it unmapped and set spec.provision.table.existingRows, " +
 			"where Publish sends the rows that it marks too, {afterPublishing}",
 		Meaning: "An unmapped column [seems to mark](findings.md#columns-that-may-mark-rows) some rows as published. " +
 			"Relays ignore that column, so they would publish those rows again.",
 		Action: "Copy the suggested fields, and check that they map the column. " +
-			"If it means something else, [decide what to do with the existing rows](../guides/tables.md#existing-rows).",
+			"If it means something else, or relays have served the table, leave it unmapped, and " +
+			"[decide what to do with the existing rows](../guides/tables.md#existing-rows).",
 	})
 	ReplicaIdentityMissing = define("ReplicaIdentityMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,

@@ -5,6 +5,7 @@
 package schema_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -20,7 +21,7 @@ func applyWithNewMark(t *testing.T, d database.Database, use schema.Use, changes
 	require.NoError(t, err)
 	require.NotNil(t, refused.ChangedMark())
 	for _, statement := range refused.ChangedMark().Statements {
-		database.Exec(t, d.Owner, statement)
+		database.Exec(t, d.Owner, strings.ReplaceAll(statement, "WAS_RIGHT", "true"))
 	}
 	requireApplied(t, ownerChecker(t, d, use), changes)
 }
