@@ -135,6 +135,7 @@ func TestRelaysStopForAnotherMarkOnlyIfTheyWouldResendARow(t *testing.T) {
 	report, err := relay.Monitor(t.Context())
 	require.NoError(t, err)
 	require.Contains(t, schema.Codes(report.Findings, schema.Warning), problem.MarkChanged)
+	require.Empty(t, find(report, problem.IndexDifferent).Statements, "an index would confirm the mark")
 
 	database.Exec(t, d.Owner, "UPDATE outbox SET sent_at = now(), next_attempt_at = now() - interval '1 s' WHERE id = 2")
 	requireProblem(t, relay.Check(t.Context()), problem.MarkChanged,

@@ -362,6 +362,7 @@ func (c *Checker) run(ctx context.Context, caller facts.Caller, steps func(conte
 		c.mayPurge.Store(!slices.ContainsFunc(r.findings, Finding.ForbidsPurge))
 	}
 	pointToSuggest(r.findings)
+	withholdIndexesOfDoubtfulMark(r.findings)
 	isAdopted := r.facts.IsServed() || r.facts.Adoption.IsChosen()
 	hasMark := r.facts.HasColumn(r.facts.Mapping.SentAt)
 	return Report{
@@ -380,6 +381,19 @@ func pointToSuggest(findings []Finding) {
 	for i, f := range findings {
 		if f.Severity == Blocking && f.Code.IsMappingMismatch(f.Details) {
 			findings[i].Advice += SuggestAdvice
+		}
+	}
+}
+
+// withholdIndexesOfDoubtfulMark removes the SQL that builds indexes while MarkChanged is found.
+// Relays trust a mark that has indexes, so that SQL would confirm it without a question.
+func withholdIndexesOfDoubtfulMark(findings []Finding) {
+	if (Report{Findings: findings}).ChangedMark() == nil {
+		return
+	}
+	for i, f := range findings {
+		if f.Index != "" {
+			findings[i].Statements, findings[i].Advice = nil, "fix MarkChanged first"
 		}
 	}
 }

@@ -227,7 +227,7 @@ func (h *editHistory) ignoreWarning() {
 	h.insert(2)
 	h.sql("UPDATE outbox SET touched_at = now() - interval '2 days'")
 	before := h.rowsAsJSON()
-	_, log := h.run("timeout --preserve-status 19 " + strings.NewReplacer("exec ", "", " --drain", "").Replace(drain))
+	_, log := h.run("timeout --foreground --preserve-status 19 " + strings.NewReplacer("exec ", "", " --drain", "").Replace(drain))
 	require.Equal(h.t, before, h.rowsAsJSON(), "rows were deleted")
 	require.Contains(h.t, log, "Retention deletes no marked row")
 }
