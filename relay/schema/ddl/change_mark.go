@@ -24,7 +24,8 @@ const (
 `
 	meaningOfTrue            = "rows that either mark calls sent will never be sent, and FAILED rows stay FAILED."
 	meaningOfTrueForStatuses = "it was right until the values changed. Its waiting and FAILED rows get their new status."
-	newStatusQuestion        = "-- Only if rows already have a new status: replace WERE_SENT with true if they have been sent, or else with false."
+	newStatusQuestion        = "-- Only if rows already have a new status: " +
+		"replace WERE_SENT with true if they have been sent, or else with false."
 )
 
 // ChangeMark returns the SQL by which a user confirms the mark of the settings. It fails until the
