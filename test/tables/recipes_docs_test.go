@@ -195,6 +195,8 @@ type oldPublisher struct {
 	unmapsStatus  bool
 	hasTrigger    bool
 	hasOtherFleet bool
+	// pastesUnread makes the user first run the blocks of all cases without filling anything in.
+	pastesUnread bool
 }
 
 var oldPublishers = map[string]oldPublisher{
@@ -210,6 +212,9 @@ var oldPublishers = map[string]oldPublisher{
 	},
 	"an unmapped status": {
 		columns: []string{serialID, statusColumn}, waiting: "status = 'PENDING'", block: "back-status", unmapsStatus: true,
+	},
+	"an unmapped status, pasting unread": {
+		columns: []string{serialID, statusColumn}, waiting: "status = 'PENDING'", block: "back-status", unmapsStatus: true, pastesUnread: true,
 	},
 	"a status with a trigger": {
 		columns: []string{serialID, statusColumn}, waiting: "status = 'PENDING'", block: "back-status", unmapsStatus: true, hasTrigger: true,
@@ -269,12 +274,21 @@ func (p oldPublisher) testGoingBack(u *user) {
 	require.Len(t, u.records(), 1)
 	u.sql(`INSERT INTO "OutboxEvent" (payload) VALUES ('waiting')`)
 
-	if p.unmapsStatus {
-		u.answerBlock(code("existing-tables/" + p.block))
-	} else if p.block != "" {
-		u.sql(code("existing-tables/" + p.block))
+	remove, dropMark := code("existing-tables/back-remove"), code("existing-tables/back-mark")
+	answeredDrop := strings.Replace(dropMark, "YOUR CONDITION", p.waiting, 1)
+	if p.pastesUnread {
+		unread := code("existing-tables/back-status") + code("existing-tables/back-delete") + remove + dropMark
+		require.ErrorContains(t, u.pasteBlock(unread), "syntax error")
+		require.ErrorContains(t, u.pasteBlock(answeredDrop), "would send published rows again")
+		require.Equal(t, []string{"published"}, u.column(`SELECT payload FROM "OutboxEvent" WHERE relay_sent_at IS NOT NULL`))
 	}
-	u.sql(code("existing-tables/back-remove"))
+	if p.block != "" {
+		u.answerBlock(code("existing-tables/" + p.block))
+	}
+	u.sql(remove)
+	if p.block != "" {
+		u.sql(answeredDrop)
+	}
 	u.sqlForRole(code("existing-tables/back-revoke"))
 	assert.Equal(t, []string{"waiting"}, u.column(`SELECT payload FROM "OutboxEvent" WHERE `+p.waiting))
 	if p.hasOtherFleet {
