@@ -17,6 +17,11 @@ var migrationMutations = []mutation{
 		test{"relay/schema", columnRepairTest + "/stripped and renamed"},
 	},
 	{
+		"migrations: a stripped table whose key counts as dropped",
+		overlay.Change{File: "relay/schema/rules/record.go", Old: ` && !isInModel(f.Mapping, role)`},
+		test{"relay/schema", columnRepairTest + "/stripped and replaced"},
+	},
+	{
 		"migrations: any table with the recorded OID counts as the outbox",
 		overlay.Change{File: migrationFacts, Old: `f.HasRelayIndexes(), err`, New: `true, err`},
 		test{"relay/schema", "TestRepairCreatesNoTableInPlaceOfARenamedOne"},

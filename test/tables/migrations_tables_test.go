@@ -30,7 +30,12 @@ type servedTable struct {
 	writes []string
 	// only restricts the migrations to these columns, because other tables cover the rest.
 	only []string
+	// strip drops the columns that an ORM's model lacks. It is part of every migration, and one such
+	// migration has already been repaired when the test's own begins.
+	strip string
 }
+
+const stripState = "ALTER TABLE outbox DROP attempts, DROP next_attempt_at, DROP failed_at, DROP last_error, DROP sent_at"
 
 var servedTables = []servedTable{
 	{
@@ -68,6 +73,23 @@ var servedTables = []servedTable{
 		only:   []string{"key", "createdAt", "topicFrom.template", "schemaRegistry.recordNameFrom.column"},
 	},
 	tableWithHistory,
+	strippedTable,
+	{
+		name: "stripped_routed", flags: publishRows, strip: stripState,
+		ddl: `CREATE TABLE outbox (id bigserial PRIMARY KEY, event_id uuid NOT NULL, destination text, aggregate_id text, payload json,
+			metadata jsonb, media_type text, created_at timestamptz DEFAULT now())`,
+		settings: "mapping: {columns: {topic: destination, key: aggregate_id, headers: metadata, contentType: media_type}}",
+		writes:   []string{"eventID", "topic", "key", "payload", "headers", "contentType"},
+		only:     []string{"topic", "key", "headers", "contentType"},
+	},
+}
+
+// strippedTable is the default table under a model that has only the columns that it writes.
+var strippedTable = servedTable{
+	name: "stripped", flags: publishRows, strip: stripState + ", DROP topic, DROP headers, DROP created_at",
+	settings: "{delivery: ExactlyOnce, topic: " + ownTopic + "}",
+	writes:   []string{"eventID", "key", "payload"},
+	only:     []string{"key"},
 }
 
 // tableWithHistory keeps a row that a previous publisher has sent, while relays delete theirs.

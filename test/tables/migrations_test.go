@@ -30,6 +30,7 @@ func TestNoMigrationDamagesEvents(t *testing.T) {
 	for _, name := range []string{
 		"default/key/renamed", "default/topic/mistyped", "default/table/moved/provision",
 		"adopted/headers/replaced", "history/table/swapped_before_a_typo", "rows/nextAttemptAt/renamed",
+		"stripped/key/renamed", "stripped/key/replaced_in_two_steps", "stripped_routed/topic/renamed",
 	} {
 		require.Contains(t, all, name)
 		sample[name] = all[name]
@@ -54,6 +55,7 @@ func allMigrations(t *testing.T) map[string]migration {
 	}
 	all := map[string]migration{
 		"history/table/swapped_before_a_typo": {tableWithHistory, func(f *migratedFleet) { f.swapTable(); f.mistypeColumn("sentAt") }, provision},
+		"stripped/key/replaced_in_two_steps":  {strippedTable, (*migratedFleet).replaceKeyInTwoSteps, provision},
 	}
 	for _, table := range servedTables {
 		add := func(name, repair string, change func(*migratedFleet)) {
@@ -108,6 +110,9 @@ func (m migration) run(t *testing.T) {
 	published := len(f.expected)
 	f.writeEvents() // These are in the table during the migration.
 	m.change(f)
+	if m.table.strip != "" {
+		f.sql(m.table.strip)
+	}
 	f.writeEvents()
 	f.saveSettings()
 
@@ -173,10 +178,18 @@ func startFleet(t *testing.T, table servedTable) *migratedFleet {
 		f.withheld = database.Query[int](t, f.db, "SELECT count(*) FROM outbox")
 	}
 	f.run(provision + table.flags)
+	if table.strip != "" {
+		f.stripAndRepair()
+	}
 	f.writeEvents()
 	f.run(drain)
 	f.requireRecords(f.expected, "nothing has changed yet")
 	return f
+}
+
+func (f *migratedFleet) stripAndRepair() {
+	f.sql(f.served.strip)
+	f.run(provision + f.served.flags)
 }
 
 func (f *migratedFleet) saveSettings() {
@@ -239,6 +252,15 @@ func (f *migratedFleet) replaceColumn(column string) {
 	f.t.Log(statements)
 	f.sql(statements)
 	f.useNewColumn(column)
+}
+
+// replaceKeyInTwoSteps adds the new key in one migration, and drops the old one in the next. The
+// repair between them makes the relays' columns newer than the new key.
+func (f *migratedFleet) replaceKeyInTwoSteps() {
+	f.sql("ALTER TABLE outbox ADD " + newColumnName + " text")
+	f.stripAndRepair()
+	f.sql("UPDATE outbox SET " + newColumnName + " = key; ALTER TABLE outbox DROP key")
+	f.useNewColumn("key")
 }
 
 func (f *migratedFleet) useNewColumn(column string) {

@@ -90,10 +90,8 @@ func mayHaveRole(f facts.Facts, name, role string) bool {
 		return false
 	case role == "key" && f.IsIndexedKey(name):
 		return true
-	case f.IsStrippedByORM(): // An ORM renames by adding and dropping, and few models lack the key.
-		if role != "key" || !slices.Contains(f.Losses.NewerColumns, name) {
-			return false
-		}
+	case f.IsStrippedByORM() && !isInModel(f.Mapping, role):
+		return false
 	case f.WasComplete() && name == settings.Preset(f.Use.Preset).Mapping().Priority: // It is mapped only while priorities are enabled.
 		return role == "priority"
 	}
@@ -102,6 +100,18 @@ func mayHaveRole(f facts.Facts, name, role string) bool {
 		mayShare := mayBeTypo && slices.Contains(sharedRoles, mapped.Role)
 		return mapped.Column == name && !mayShare
 	})
+}
+
+// isInModel says whether an ORM's model is likely to have the role's column. Many models lack the
+// columns that Apply adds by itself, such as an empty topic and headers under those names.
+func isInModel(m outbox.Mapping, role string) bool {
+	switch role {
+	case "topic":
+		return m.Topic != "topic"
+	case "headers":
+		return m.Headers != "headers"
+	}
+	return role == "key" || role == "content_type"
 }
 
 func adviseCandidates(f facts.Facts, mapped settings.MappedColumn, candidates []string) string {
