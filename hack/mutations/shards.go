@@ -336,6 +336,11 @@ var shardMutations = []mutation{
 		test{shards, "TestBatchFromBeforeTheClockSteppedBackIsNoCrash"},
 	},
 	{
+		"retention that deletes rows with a zero time",
+		overlay.Change{File: sqlstore + "/sql_values.go", Old: `m.SentAt, EndOfZeroTimes`, New: `m.SentAt, "'-infinity'"`},
+		test{shards, "TestRetentionSparesZeroTimes"},
+	},
+	{
 		"a deferred settle that waits through a stop",
 		overlay.Change{File: pipeline + "/deferred_settle.go", Old: `case <-m.stopping:`},
 		test{pipeline, "TestStopSettlesADeferredBatchAtOnce"},

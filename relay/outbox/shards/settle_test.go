@@ -67,6 +67,23 @@ func TestRetentionDeletesOnlyRowsPublishedBeforeTheWindow(t *testing.T) {
 	require.Equal(t, "a2 b1 b2", q.Where("true"))
 }
 
+// A model without nullable fields writes a zero time into sent_at, and no relay sends such a row.
+func TestRetentionSparesZeroTimes(t *testing.T) {
+	for _, columnType := range []string{"timestamptz", "timestamp"} {
+		t.Run(columnType, func(t *testing.T) {
+			q := newQueue(t)
+			q.StoreConfig.Retention = &sqlstore.Retention{Window: time.Hour}
+			q.Exec("ALTER DATABASE " + q.Name + " SET TimeZone = 'Pacific/Auckland'; ALTER TABLE outbox ALTER sent_at TYPE " + columnType)
+			q.Insert("a1 a2 a3 a4 b1 b2")
+			q.Exec(`UPDATE outbox SET sent_at = (ARRAY['-infinity', '0001-01-01 00:00+00', '1970-01-01 00:00+00', '1970-01-01 23:59:59+00',
+				'1970-01-02 00:00+00', '2020-01-01 00:00+00'])[id]::` + columnType)
+			_, _, err := q.relay().store.Purge(t.Context())
+			require.NoError(t, err)
+			require.Equal(t, "a1 a2 a3 a4", q.Where("true"))
+		})
+	}
+}
+
 func TestRetentionWorksBesideARuleThatCopiesRows(t *testing.T) {
 	q := newQueue(t)
 	q.StoreConfig.Retention = &sqlstore.Retention{Window: time.Hour}

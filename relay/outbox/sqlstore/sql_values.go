@@ -62,22 +62,24 @@ func columnNames(m outbox.Mapping) Values {
 	})
 }
 
-// sentValues mark a published row. SentTime is the column from which retention counts.
+// sentValues mark a published row. SentTime is the column from which retention counts. With claims
+// by shard it spares the rows before EarliestSentTime, because no relay has sent them.
 func sentValues(m outbox.Mapping, shape outbox.Columns) Values {
-	sentTime := m.SentAt
+	sentTime, earliest := m.SentAt, EndOfZeroTimes
 	switch {
 	case shape.IsFlag(m.SentAt) && m.ByShard():
-		sentTime = m.CreatedAt
+		sentTime, earliest = m.CreatedAt, "'-infinity'"
 	case shape.IsFlag(m.SentAt) || m.SentAt == "":
 		sentTime = m.NextAttemptAt
 	}
 	return Values{
-		"SentTime":   Quoted(sentTime),
-		"SentIsFlag": shape.IsFlag(m.SentAt),
-		"IsSent":     shape.IsSet(m.SentAt),
-		"IsUnsent":   shape.IsUnset(m.SentAt),
-		"SentStamp":  shape.Stamp(m.SentAt),
-		"SentBlank":  shape.Blank(m.SentAt),
+		"SentTime":         Quoted(sentTime),
+		"EarliestSentTime": earliest,
+		"SentIsFlag":       shape.IsFlag(m.SentAt),
+		"IsSent":           shape.IsSet(m.SentAt),
+		"IsUnsent":         shape.IsUnset(m.SentAt),
+		"SentStamp":        shape.Stamp(m.SentAt),
+		"SentBlank":        shape.Blank(m.SentAt),
 	}
 }
 
@@ -100,7 +102,7 @@ func columnValues(m outbox.Mapping, shape outbox.Columns) Values {
 		"KeyText": keyText(m, shape), "RecordKey": recordKey(m, shape), "HeadersText": text(m.Headers),
 		"TopicText": topicValue(m), "OwnTopic": ownTopic(m),
 		"CreatedOrNull": createdTime(m, shape), "JSONPayload": ifJSON(m.Payload, shape), "JSONHeaders": ifJSON(m.Headers, shape),
-		"HasCreated": m.CreatedAt != "", "UnsetUntil": unsetUntil,
+		"HasCreated": m.CreatedAt != "", "UnsetUntil": EndOfZeroTimes,
 		"IsPostponed": "starts_with(" + text(m.LastError) + ", " + postgres.Literal(event.Postponed) + ")",
 		"Payload":     payload(m, shape), "ContentType": contentType(m, shape), "ExtraColumns": extraValues(m),
 	}
@@ -210,9 +212,9 @@ func recordKey(m outbox.Mapping, shape outbox.Columns) string {
 	return keyText(m, shape)
 }
 
-// unsetUntil is the latest time that counts as not set. It is just after the zero values that ORMs
-// and drivers write: -infinity, the years 1, 1753 and 1900, and the start of 1970 in any time zone.
-const unsetUntil = "'1970-01-02 00:00+00'"
+// EndOfZeroTimes is the SQL for a time just after the zero values that ORMs and drivers write in
+// place of NULL: -infinity, the years 1, 1753 and 1900, and the start of 1970 in any time zone.
+const EndOfZeroTimes = "'1970-01-02 00:00+00'"
 
 // createdTime is the SQL for a row's creation time. It gives NULL for a time that cannot be that of
 // the insert: a zero value, or one more than 48 hours ahead. That margin is for writers whose clock
@@ -222,7 +224,7 @@ func createdTime(m outbox.Mapping, shape outbox.Columns) string {
 		return "NULL::timestamptz"
 	}
 	column := "o." + shape.Time(m.CreatedAt)
-	return "CASE WHEN " + column + " BETWEEN " + unsetUntil + " AND statement_timestamp() + interval '48 hours' THEN " + column + " END"
+	return "CASE WHEN " + column + " BETWEEN " + EndOfZeroTimes + " AND statement_timestamp() + interval '48 hours' THEN " + column + " END"
 }
 
 // contentType returns the SQL for an event's content type. That is the mapped column if there is

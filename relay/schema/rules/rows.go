@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
@@ -87,7 +88,7 @@ func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fin
 	if f.Layout.Columns.IsFlag(m.SentAt) || m.PartitionKey != "" {
 		return nil, nil
 	}
-	isZero := facts.And(f.Layout.Columns.Time(m.SentAt)+" < '1970-01-02 00:00+00'", f.Filter())
+	isZero := facts.And(f.Layout.Columns.Time(m.SentAt)+" < "+sqlstore.EndOfZeroTimes, f.Filter())
 	search := facts.Fragments{"Column": quoted(m.ID), "Condition": isZero, "Position": ""}
 	// If the ids come from a readable sequence, a periodic check finds its sample by the sequence's
 	// position.

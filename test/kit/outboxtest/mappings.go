@@ -107,6 +107,7 @@ func booleanMark(t *testing.T, f fixture) {
 	require.Equal(t, 1, r.Replay(sqlstore.Selection{Republish: true, Keys: []string{"b"}}))
 	require.Equal(t, "b1", f.Where("NOT published"))
 	f.Exec("UPDATE outbox SET created_at = now() - interval '1 day', next_attempt_at = now() - interval '1 day' WHERE payload <> 'a3'")
+	f.Exec("UPDATE outbox SET created_at = '0001-01-01', next_attempt_at = '0001-01-01' WHERE payload = 'a1'") // The flag says that it was sent.
 	requirePurge(t, r, 2)
 	require.Equal(t, "a3 b1", f.Where("true"))
 }

@@ -5,7 +5,7 @@ DELETE FROM {{.Table}} AS o
 USING (
     SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition
     FROM {{.Table}} AS o
-    WHERE o.{{.SentTime}} >= COALESCE(@sent_from::timestamptz, '-infinity')
+    WHERE o.{{.SentTime}} >= GREATEST(@sent_from::timestamptz, {{.EarliestSentTime}})
       AND o.{{.SentTime}} < (statement_timestamp() - @window::interval)
       {{- if .SentIsFlag}}
       AND o.{{.IsSent}}

@@ -7,7 +7,7 @@ WITH before AS MATERIALIZED (
 ), found AS MATERIALIZED (
     SELECT before.work, (
         SELECT o.{{.SentTime}}::timestamptz FROM {{.Table}} AS o
-        WHERE o.{{.SentTime}} >= COALESCE(@sent_from::timestamptz, '-infinity')
+        WHERE o.{{.SentTime}} >= GREATEST(@sent_from::timestamptz, {{.EarliestSentTime}})
           AND o.{{.SentTime}} < (statement_timestamp() - @window::interval) AND o.{{.IsSent}}{{template "andInFilter" .}}
         ORDER BY o.{{.SentTime}} LIMIT 1) AS oldest
     FROM before
