@@ -51,15 +51,19 @@ func TestWithoutMicromambaOfficialBinariesAreFetchedOnce(t *testing.T) {
 	c.succeeds(`"$(hack/fetch kubernetes)/etcd"`, "unpacked")
 }
 
-func TestOnARMEtcdIsTheOfficialBinaryEvenWithMicromamba(t *testing.T) {
+// conda-forge has neither Kubernetes nor etcd for arm64, but it has kind.
+func TestOnARMKubernetesIsTheOfficialBinaryEvenWithMicromamba(t *testing.T) {
 	c := newCheckout(t)
 	c.serveReleases()
 	c.fake("arm/uname", `if [ "$1" = -m ]; then echo aarch64; else echo Linux; fi`)
-	c.fake("bin/micromamba", `[[ $* != *etcd* ]] || exit 1
-		for name in kube{-apiserver,-controller-manager,-scheduler,let,adm,ctl}; do echo echo from conda >$name; chmod +x $name; done`)
-	const folder = `"$(PATH=$HOME/arm:$PATH hack/fetch kubernetes)"`
-	c.succeeds(folder+"/etcd", "unpacked")
-	c.succeeds(folder+"/kube-apiserver", "from conda")
+	c.fake("bin/micromamba", `[[ ! $* =~ kubernetes-(server|node|client)|etcd ]] || exit 1
+		echo echo from conda >kind; chmod +x kind`)
+	const fetch = "PATH=$HOME/arm:$PATH hack/fetch "
+	c.succeeds(`"$(`+fetch+`kubernetes)"/etcd`, "unpacked")
+	c.succeeds(`"$(`+fetch+`kubernetes)"/kube-apiserver`, "downloaded")
+	c.succeeds(`"$(`+fetch+`kubectl)"/kubectl`, "downloaded")
+	c.succeeds(`"$(`+fetch+`kind)"/kind`, "from conda")
+	c.fails("RELAYFLEET_TEST_KUBERNETES=1.33.4 "+fetch+"kubernetes", "needs amd64")
 }
 
 func TestChecksumMismatchIsRejectedAndNotCached(t *testing.T) {

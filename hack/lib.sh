@@ -149,8 +149,8 @@ install_service_tools() {
 	if may_install; then install_packages "${packages[@]}"; fi
 }
 
-# conda-forge has etcd 3.4 only for amd64.
-etcd_is_on_conda() { [ "$ARCH" = amd64 ]; }
+# conda-forge has Kubernetes and etcd 3.4 only for amd64.
+conda_has_kubernetes() { has micromamba && [ "$ARCH" = amd64 ]; }
 
 need_java_17() {
 	[[ $(java -version 2>&1) =~ version\ \"([0-9]+) ]] || die "'java -version' fails. Install Java 17 or newer."
@@ -161,7 +161,7 @@ need_java_17() {
 install_core_programs() {
 	local packages
 	mapfile -t packages < <(missing_service_tools)
-	{ has micromamba && etcd_is_on_conda; } || has curl || packages+=(curl)
+	conda_has_kubernetes || has curl || packages+=(curl)
 	! has dpkg-query || packages+=(ca-certificates)
 	install_packages "${packages[@]}"
 	need_java_17
