@@ -96,6 +96,9 @@ func (u *user) runOfferedSQL(condition string, suggestFlags ...string) int {
 	var block strings.Builder
 	for _, statement := range statements {
 		block.WriteString(statement[1] + "\n")
+		if strings.Contains(statement[1], "ALTER TABLE") || strings.Contains(statement[1], "INDEX ON") {
+			require.Regexp(u.t, "BEGIN; SET LOCAL lock_timeout .*(ALTER TABLE|INDEX ON) .* COMMIT;$", statement[1])
+		}
 	}
 	if condition != "" {
 		u.requireUnanswered(block.String())

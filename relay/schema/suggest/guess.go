@@ -157,7 +157,13 @@ func choiceOfColumns(role, question string, columns []*Column) Entry {
 }
 
 func (g *guesser) addColumnSQL(ownName, definition string) string {
-	return fmt.Sprintf("ALTER TABLE %s ADD %s%s %s;", g.table.SQL(), ownPrefix, ownName, definition)
+	return withLockTimeout("ALTER TABLE %s ADD %s%s %s;", g.table.SQL(), ownPrefix, ownName, definition)
+}
+
+// withLockTimeout formats statements that lock the table, and wraps them in a transaction with a
+// timeout. While they wait for their lock, the application's inserts wait behind them.
+func withLockTimeout(format string, args ...any) string {
+	return "BEGIN; SET LOCAL lock_timeout = '3s'; " + fmt.Sprintf(format, args...) + " COMMIT;"
 }
 
 func (g *guesser) addNotes(s state) {

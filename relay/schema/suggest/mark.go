@@ -96,11 +96,10 @@ const fillInCondition = "Replace YOUR CONDITION with one that holds only for the
 // the rows that the user names as sent. The application can write during the UPDATE. The column
 // gets its name last, so that the next suggestion never maps it unfilled.
 func (g *guesser) addMarkSQL(ownName, definition, value string) []string {
-	const begin = "BEGIN; SET LOCAL lock_timeout = '3s'; "
 	table, interim := g.table.SQL(), interimPrefix+ownName
 	return []string{
-		fmt.Sprintf(begin+"ALTER TABLE %s ADD IF NOT EXISTS %s %s; COMMIT;", table, interim, definition),
-		fmt.Sprintf(begin+"UPDATE %s SET %s = %s WHERE (YOUR CONDITION); ALTER TABLE %[1]s RENAME %[2]s TO %[4]s; COMMIT;",
+		withLockTimeout("ALTER TABLE %s ADD IF NOT EXISTS %s %s;", table, interim, definition),
+		withLockTimeout("UPDATE %s SET %s = %s WHERE (YOUR CONDITION); ALTER TABLE %[1]s RENAME %[2]s TO %[4]s;",
 			table, interim, value, ownPrefix+ownName),
 	}
 }
