@@ -296,7 +296,10 @@ func (p oldPublisher) testGoingBack(u *user) {
 		u.sql(code("existing-tables/back-shared"))
 		assert.Equal(t, rowsBefore, u.ownRows())
 	} else {
-		u.sql(code("existing-tables/back-last"))
+		kept := u.column(definitions)
+		u.requireUnanswered(code("existing-tables/back-last"))
+		require.Equal(t, kept, u.column(definitions))
+		u.sql(guideAnswers.Replace(code("existing-tables/back-last")))
 		grants := code("existing-tables/back-grants")
 		if p.columns[0] == randomID {
 			_, grants, _ = strings.Cut(grants, "\n") // The id has no sequence.
