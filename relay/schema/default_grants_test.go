@@ -31,6 +31,7 @@ func TestDefaultGrantsNameRolesOtherThanTheApplication(t *testing.T) {
 	found := find(checkAll(t, checker), problem.DefaultGrants)
 	require.Equal(t, schema.Warning, found.Severity)
 	require.Contains(t, found.Message, `: "anon" (DELETE, INSERT, SELECT, TRUNCATE, UPDATE), "`+d.Role+`_reports" (SELECT).`)
+	require.Regexp(t, "dumps .* pg_read_all_data", found.Advice)
 	require.Equal(t, `REVOKE ALL ON TABLE public.outbox, public.relayfleet_crashes, public.relayfleet_replay FROM "anon";`, found.Statements[0])
 
 	database.Exec(t, d.Owner, "ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE ALL ON TABLES FROM anon")

@@ -138,7 +138,8 @@ func DefaultGrants(f facts.Facts) []Finding {
 		Message: "default privileges let other roles read or write the outbox or the relays' own tables: " + list(roles) +
 			". A role that may insert into the outbox can publish any event",
 		Advice: "revoke the privileges of each role that neither the application nor the relays use; " +
-			"a role of the application needs only INSERT and SELECT",
+			"a role of the application needs only INSERT and SELECT. " +
+			"A role that takes dumps must still read every table, so grant it pg_read_all_data first",
 	}}
 }
 
