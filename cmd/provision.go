@@ -87,7 +87,7 @@ func (f *provisionFlags) run(ctx context.Context, stderr io.Writer) error {
 		case ctx.Err() != nil:
 			return errInterrupted
 		case !failure.IsOutage() || time.Now().After(deadline):
-			if failure.Code.IsMappingMismatch(failure.Details) {
+			if failure.Code.NeedsSuggestion(failure.Details) {
 				f.writeSuggestion(ctx, s, stderr)
 			}
 			return errors.Join(failure, f.writeResult(failure.ProvisionFailure))

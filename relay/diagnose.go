@@ -21,3 +21,10 @@ func Diagnose(d pipeline.Dependency, err error) problem.Problem {
 	}
 	return problem.Problem{Code: problem.BrokerFailed}
 }
+
+// diagnose is Diagnose for the problems that a relay reports.
+func (r *Relay) diagnose(d pipeline.Dependency, err error) problem.Problem {
+	p := Diagnose(d, err)
+	p.Details = r.checker.WithServed(p.Code, p.Details)
+	return p
+}

@@ -47,6 +47,13 @@ func failedStep(step report.ProvisionStep, d pipeline.Dependency, err error) *Pr
 	return &ProvisionError{failure, fmt.Errorf("%s: %w", d, err)}
 }
 
+// failedCheck is failedStep for an error about the table, after checker has examined it.
+func failedCheck(step report.ProvisionStep, checker *schema.Checker, err error) *ProvisionError {
+	failure := failedStep(step, pipeline.Database, err)
+	failure.Details = checker.WithServed(failure.Code, failure.Details)
+	return failure
+}
+
 // ProvisionTable does what `schema apply` does, and grants the relays' role what it needs. It
 // connects as the owner in ownerURIFile, or with the relays' own login if that is empty. It adds
 // what it has made to created.
@@ -74,7 +81,8 @@ func ProvisionTable(
 	}
 	// The table is checked again with the relays' login, because a GRANT by a role without the grant
 	// option does not fail. PostgreSQL only warns.
-	found, err := newChecker(s, db, s.TableMapping()).CheckAll(ctx)
+	checker := newChecker(s, db, s.TableMapping())
+	found, err := checker.CheckAll(ctx)
 	err = cmp.Or(err, schema.Blocks(found.Findings))
 	switch {
 	case err == nil:
@@ -83,7 +91,7 @@ func ProvisionTable(
 	case postgres.Classify(err).Code == problem.PermissionDenied:
 		return failedStep(report.StepTable, pipeline.Database, err)
 	default:
-		return failedStep(report.StepDatabase, pipeline.Database, err)
+		return failedCheck(report.StepDatabase, checker, err)
 	}
 }
 
@@ -115,8 +123,9 @@ func provisionFor(
 			errors.New("the owner's URI names another database than the relays use"))
 	}
 	changes.Role = relays.Role
-	if err := applyAndRecordCreated(ctx, ownersSettings(s), db, changes, created); err != nil {
-		return failedStep(report.StepTable, pipeline.Database, err)
+	checker := newChecker(ownersSettings(s), db, s.TableMapping())
+	if err := applyAndRecordCreated(ctx, s, db, checker, changes, created); err != nil {
+		return failedCheck(report.StepTable, checker, err)
 	}
 	return nil
 }
@@ -124,7 +133,7 @@ func provisionFor(
 // applyAndRecordCreated applies the schema changes, and records in created what is new. It looks
 // the table up even after an error, because a later statement can fail after the table was created.
 func applyAndRecordCreated(
-	ctx context.Context, s settings.Settings, db *postgres.DB, changes schema.Changes, created *report.Created,
+	ctx context.Context, s settings.Settings, db *postgres.DB, checker *schema.Checker, changes schema.Changes, created *report.Created,
 ) error {
 	existed, err := outbox.Exists(ctx, db, outbox.Table(s.Table))
 	if err != nil {
@@ -135,7 +144,7 @@ func applyAndRecordCreated(
 		addsSomething = addsSomething || !strings.HasPrefix(summaryOf(statement), "GRANT ") // Every run repeats the grants.
 		show(statement)
 	}
-	err = applyAsOwner(ctx, s, db, changes)
+	err = applyAsOwner(ctx, s, db, checker, changes)
 	if !existed {
 		created.Table, _ = outbox.Exists(ctx, db, outbox.Table(s.Table)) // The log has the statements in any case.
 	} else if err == nil && addsSomething && !created.Table {
@@ -145,8 +154,7 @@ func applyAndRecordCreated(
 	return err
 }
 
-func applyAsOwner(ctx context.Context, s settings.Settings, db *postgres.DB, changes schema.Changes) error {
-	checker := newChecker(s, db, s.TableMapping())
+func applyAsOwner(ctx context.Context, s settings.Settings, db *postgres.DB, checker *schema.Checker, changes schema.Changes) error {
 	if s.Mapping.ByShard() && changes.ExistingRows == "" {
 		if err := requireChoiceOfRows(ctx, db, checker, outbox.Table(s.Table)); err != nil {
 			return err
@@ -175,7 +183,8 @@ func requireChoiceOfRows(ctx context.Context, db *postgres.DB, checker *schema.C
 	}
 	return &problem.Problem{
 		Code: problem.StatusUnmapped,
-		Err:  errors.New("the table holds rows and lacks the relays' columns, so they may have been published already"),
+		Err: errors.New("the table holds rows and lacks the relays' columns, so they may have been published already: " +
+			"spec.provision.table.existingRows decides what becomes of them"),
 	}
 }
 

@@ -206,7 +206,7 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		BrokerAnsweredAt:    r.kafkaCluster.AnsweredAt,
 		CheckOwnership:      r.keepTable,
 		CheckOwnershipEvery: r.ownership.KeepEvery(),
-		Diagnose:            Diagnose,
+		Diagnose:            r.diagnose,
 		BatchSize:           s.BatchSize,
 		MaxBytes:            s.MaxBytesInFlight,
 		MaxClaimDuration:    s.MaxClaimDuration(),

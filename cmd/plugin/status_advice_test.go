@@ -144,8 +144,8 @@ func TestNextStepNamesTheColumnThatMarksRows(t *testing.T) {
 		plugintest.SetCondition(relay, condition, metav1.ConditionFalse, reason, message)
 		plugintest.SetCondition(relay, "Ready", metav1.ConditionFalse, reason, message)
 		next := fleet.Summarize(relay, time.Now()).Next
-		assert.Contains(t, next, `"done" or "processed_at" may mark published rows. Copy the suggested fields`)
-		assert.NotContains(t, next, "Publish")
+		assert.Contains(t, next, `"done" or "processed_at" may mark published rows. At a first takeover, map`)
+		assert.NotRegexp(t, "Publish|suggest", next, "only the operator knows whether a suggestion would help")
 	}
 }
 

@@ -185,7 +185,7 @@ var Catalog = []Condition{
 			{
 				ReasonExistingRows, "False",
 				"The table contains rows that may already have been published.",
-				"Copy the suggested fields first, and check that they map any column that marks published rows. " +
+				"At a first takeover, map any column that marks published rows. If relays have served the table, leave the mapping alone. " +
 					"Only then set `provision.table.existingRows` for the [unmarked rows](../guides/tables.md#existing-rows).",
 			},
 			{

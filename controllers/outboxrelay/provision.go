@@ -236,8 +236,10 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	// A retry deletes the log that the user needs. A corrected spec still replaces the Job at once.
 	shortestDelay := longestProvisionDelay
 	switch showLog := resources.ProvisionLogCommand(job.Namespace, job.Name); {
-	case failure.Code.IsMappingMismatch(failure.Details):
+	case failure.Code.NeedsSuggestion(failure.Details):
 		message += remedies.SuggestionNote(showLog)
+	case failure.Code.IsMappingMismatch(failure.Details):
+		message += "; this prints the Job's log: " + showLog
 	case failure.Code == problem.MarkChanged:
 		message += "; suspending deletes the Job, so first copy that SQL from " + showLog
 	default:

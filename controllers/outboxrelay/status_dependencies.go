@@ -72,7 +72,7 @@ func (s *relayScope) schemaHealthWithAdvice() fleetHealth {
 	h := schemaHealth(s.observation)
 	switch pod := s.observation.CurrentPod; {
 	case pod == "":
-	case h.code.IsMappingMismatch(h.details):
+	case h.code.NeedsSuggestion(h.details):
 		h.advice = remedies.SuggestionNote(resources.ExecCommand(s.relay.Namespace, pod, "schema suggest --spec"))
 	default:
 		h.advice = "; this prints the fix: " + resources.ExecCommand(s.relay.Namespace, pod, "schema check")

@@ -25,5 +25,8 @@ func TestEveryMappingMismatchLeadsToSuggest(t *testing.T) {
 		assert.Contains(t, commandFor(code), "current -c relay -- /relayfleet schema suggest --spec", code)
 	}
 	assert.Contains(t, commandFor(problem.ColumnsMissing, problem.DetailMarkLost), "schema check")
+	assert.Contains(t, commandFor(problem.ColumnsMissing, problem.DetailMarkUnfinished), "schema check")
+	assert.Contains(t, commandFor(problem.ColumnsMissing, problem.DetailServed, "topic"), "schema check")
+	assert.Contains(t, commandFor(problem.StatusUnmapped, problem.DetailServed), "schema check")
 	assert.Contains(t, commandFor(problem.PermissionDenied), "schema check")
 }

@@ -185,7 +185,7 @@ func unreadableSequence(spec *v1alpha1.OutboxRelaySpec, details []string) string
 // shard.
 func IsAboutSequence(spec *v1alpha1.OutboxRelaySpec, details []string) bool {
 	needsSequence := spec.ByShard() || spec.Ordering.Mode == v1alpha1.OrderingKey
-	return needsSequence && slices.Equal(details, []string{"sequence"})
+	return needsSequence && slices.Equal(withoutServed(details), []string{"sequence"})
 }
 
 func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {

@@ -21,8 +21,10 @@ import (
 // Message returns the text that tells the user about a problem. It picks the most specific one: a
 // variant for one of the reported details, then advice for this spec, then the standard message.
 func Message(row problem.Row, spec *v1alpha1.OutboxRelaySpec, details []string) string {
-	if i := slices.IndexFunc(row.Variants, func(v problem.Variant) bool { return slices.Contains(details, v.Detail) }); i >= 0 {
-		return fill(row.Variants[i].Message, spec, details)
+	variant := slices.IndexFunc(row.Variants, func(v problem.Variant) bool { return slices.Contains(details, v.Detail) })
+	details = withoutServed(details)
+	if variant >= 0 {
+		return fill(row.Variants[variant].Message, spec, details)
 	}
 	if advise := adviceBySpec[row.Dependency][row.Code]; advise != nil {
 		if advice := advise(spec, details); advice != "" {
@@ -30,6 +32,12 @@ func Message(row problem.Row, spec *v1alpha1.OutboxRelaySpec, details []string) 
 		}
 	}
 	return fill(row.Message, spec, details)
+}
+
+// withoutServed returns the details that say what a problem is about. Messages list them as
+// columns.
+func withoutServed(details []string) []string {
+	return slices.DeleteFunc(slices.Clone(details), func(detail string) bool { return detail == problem.DetailServed })
 }
 
 var placeholder = regexp.MustCompile(`\{\w+\}`)

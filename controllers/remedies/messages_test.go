@@ -114,7 +114,7 @@ func TestRefusedRepairsNameWhatWasRenamed(t *testing.T) {
 	}
 	require.Regexp(t, "lacks columns aggregate_key, .* its columns record_key .* set key .* by hand",
 		message(problem.ColumnsMissing, problem.DetailRecordUnmapped, "key", "candidate_record_key"))
-	require.Regexp(t, `moved to "shop.events", .* schema print`, message(problem.TableMissing, problem.MovedTableDetails("shop", "events")...))
+	require.Regexp(t, `moved to "shop.events", .*: correct spec.table$`, message(problem.TableMissing, problem.MovedTableDetails("shop", "events")...))
 	require.Contains(t, message(problem.TableMissing, problem.MovedTableDetails("shop", "my events")...), "renamed or moved, so")
 }
 
@@ -144,4 +144,22 @@ func TestProvisionIsNotAdvisedIfItIsSet(t *testing.T) {
 	message := Message(problem.Schema.Row(problem.ColumnsMissing), spec, []string{"event_id"})
 	require.Contains(t, message, "lacks columns event_id:")
 	require.NotContains(t, message, "set spec.provision.table")
+}
+
+func TestServedTableGetsNoSuggestionAndNoFalseColumn(t *testing.T) {
+	t.Parallel()
+	spec := &v1alpha1.OutboxRelaySpec{Provision: v1alpha1.Provision{Table: &v1alpha1.ProvisionTable{}}}
+	message := func(code problem.Code, details ...string) string {
+		return Provision(spec, report.ProvisionFailure{Step: report.StepTable, Code: code, Details: backlog.ClampDetails(details)}).Message
+	}
+	for _, code := range []problem.Code{problem.ColumnsMissing, problem.ColumnsMistyped, problem.ColumnsUnwritable} {
+		for _, details := range [][]string{nil, {"sequence"}, {"filter"}, {problem.DetailRecordUnmapped, "topic", "candidate_stream"}} {
+			require.Equal(t, message(code, details...), message(code, append(details, problem.DetailServed)...))
+		}
+	}
+	for _, details := range [][]string{nil, {"status", "candidate_processed_at"}} {
+		text := message(problem.StatusUnmapped, append(details, problem.DetailServed)...)
+		require.Regexp(t, "set spec.provision.table.existingRows.*Publish sends.*deletes them at once", text)
+		require.NotContains(t, text, "suggest")
+	}
 }

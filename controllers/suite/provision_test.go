@@ -140,6 +140,26 @@ func TestRepairThatCreatesTheTableWarnsOfARename(t *testing.T) {
 	}
 }
 
+func TestRefusalOfAServedTableKeepsItsLogAndOffersNoFields(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	o := f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Provision.Table = &v1alpha1.ProvisionTable{} })
+	f.create(o)
+	f.startOperator()
+	job := replayFixture{f}.job("orders-provision", "")
+	// Other failures are retried after 10 s.
+	f.endProvision(job, 1, `{"step": "Table", "code": "ColumnsMissing", "details": ["served", "recordUnmapped", "topic", "candidate_stream"]}`, 15*time.Second)
+	f.waitForText(v1alpha1.ConditionProvisioned, "ColumnsMissing", "set topic to the right column")
+	require.NoError(t, admin.Get(f.Context(), client.ObjectKeyFromObject(o), o))
+	for _, c := range o.Status.Conditions {
+		require.NotRegexp(t, "suggest|served", c.Message)
+	}
+	var kept batchv1.Job
+	require.NoError(t, admin.Get(f.Context(), client.ObjectKeyFromObject(job), &kept))
+	require.Equal(t, job.UID, kept.UID)
+	require.Nil(t, kept.DeletionTimestamp)
+}
+
 // These are the steps of conditions.RebuildIndexAction.
 func TestProvisionRunsAgainWhenItIsRemovedAndAdded(t *testing.T) {
 	t.Parallel()

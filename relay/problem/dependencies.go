@@ -188,8 +188,7 @@ var (
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {table} does not exist: create it, correct spec.table (views are not supported), or grant USAGE on its schema",
 		Variants: []Variant{
-			{DetailMoved, "table {table} has been renamed or moved{movedTo}, so no new one is created: correct spec.table. " +
-				"For a fresh table instead, run the CREATE TABLE that relayfleet schema print shows, and then schema apply"},
+			{DetailMoved, "table {table} has been renamed or moved{movedTo}, so no new one is created: correct spec.table"},
 			{DetailCrashes, "the table relayfleet_crashes is missing for table {table}. " +
 				"If it used to exist, an ORM's migration has probably dropped it: " +
 				"run relayfleet schema apply --own-schema --role ROLE to create it in a schema that ORMs leave alone"},
@@ -217,8 +216,11 @@ var (
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {table} lacks columns{columns}: " +
 			"correct spec.mapping, and once it fits, set spec.provision.table to add the columns that only relays use",
-		Variants: []Variant{{DetailMarkLost, "table {table} has lost the column that marks its published rows, " +
-			"and adding it empty would publish them again: relayfleet schema check prints the SQL that restores it"}},
+		Variants: []Variant{
+			{DetailMarkLost, "table {table} has lost the column that marks its published rows, " +
+				"and adding it empty would publish them again: relayfleet schema check prints the SQL that restores it"},
+			{DetailMarkUnfinished, "table {table} lacks the column that marks its published rows: " + UnfinishedMarkAdvice},
+		},
 		Meaning: "A mapped column does not exist. `schema check` shows which columns `schema apply` can add, and which are optional.",
 		Action:  "Correct `spec.mapping`, where `\"\"` omits an optional column. `provision.table` or `schema apply` adds the relays' own.",
 	})
@@ -293,11 +295,14 @@ var (
 	StatusUnmapped = define("StatusUnmapped", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "in table {table}, {markers} may mark published rows: copy the suggested fields first, and check that they map it; " +
-			"if it means something else, or relays have served the table, leave it unmapped and set spec.provision.table.existingRows, " +
+			"if it means something else, leave it unmapped and set spec.provision.table.existingRows, " +
 			"where Publish sends the rows that it marks too, {afterPublishing}",
+		Variants: []Variant{{DetailServed, "in table {table}, {markers} may mark published rows, but mapping it could lose waiting events: " +
+			"if another publisher has sent some rows, stop it and mark them in the column of mapping.columns.sentAt; " +
+			"then set spec.provision.table.existingRows, where Publish sends all other rows, {afterPublishing}"}},
 		Meaning: "An unmapped column [seems to mark](findings.md#columns-that-may-mark-rows) some rows as published. " +
 			"Relays ignore that column, so they would publish those rows again.",
-		Action: "Copy the suggested fields, and check that they map the column. " +
+		Action: "At a first takeover, map the column. " +
 			"If it means something else, or relays have served the table, leave it unmapped, and " +
 			"[decide what to do with the existing rows](../guides/tables.md#existing-rows).",
 	})
@@ -458,6 +463,10 @@ func subjectUnusable(message string) Row {
 		Action:  "Register the schema, or correct `schemaRegistry.subjectStrategy` or `versions`.",
 	}
 }
+
+// UnfinishedMarkAdvice explains DetailMarkUnfinished in findings and conditions.
+const UnfinishedMarkAdvice = "relay_new_sent_at is left from SQL that was to mark the published rows, so finish that SQL; " +
+	"if you drop that column instead, every row counts as waiting"
 
 // PoolingStays is appended to each PoolingMismatch message, because fixing the pooler alone does
 // not make relays resume.

@@ -40,6 +40,10 @@ const (
 	DetailMoved = "moved"
 	// DetailMarkLost marks a ColumnsMissing of a served table that has lost its column sentAt.
 	DetailMarkLost = "markLost"
+	// DetailMarkUnfinished marks a ColumnsMissing whose sentAt still exists under its interim name.
+	DetailMarkUnfinished = "markUnfinished"
+	// DetailServed marks a mapping mismatch of a table that relays have served.
+	DetailServed = "served"
 	// These prefixes begin the details of MarkChanged. A setting and its value follow them, as in
 	// "old_sentAt_processed_at".
 	DetailOldMarkPrefix, DetailNewMarkPrefix = "old_", "new_"

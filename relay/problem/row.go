@@ -182,14 +182,20 @@ func (c Code) MayEndByItself() bool {
 }
 
 // IsMappingMismatch reports whether the problem means that the mapping may not fit the outbox
-// table, so that `schema suggest` can help. A lost mark does not count, because a mapping with a
-// new one would publish the old rows again.
+// table. A lost or unfinished mark does not count, because a mapping with a new one would publish
+// the old rows again.
 func (c Code) IsMappingMismatch(details []string) bool {
 	mismatches := []Code{PresetMismatch, ColumnsMissing, ColumnsMistyped, ColumnsUnwritable, IDNotUnique, StatusNotAllowed, StatusUnmapped}
 	hasOtherFix := func(detail string) bool {
-		return detail == DetailMarkLost || detail == DetailCrashes || detail == DetailJournal
+		return slices.Contains([]string{DetailMarkLost, DetailMarkUnfinished, DetailCrashes, DetailJournal}, detail)
 	}
 	return slices.Contains(mismatches, c) && !slices.ContainsFunc(details, hasOtherFix)
+}
+
+// NeedsSuggestion reports whether the user should be pointed to `schema suggest`. That command
+// knows only the usual names, so on a served table it would unmap a renamed topic or headers.
+func (c Code) NeedsSuggestion(details []string) bool {
+	return c.IsMappingMismatch(details) && !slices.Contains(details, DetailServed)
 }
 
 // HealthCodes lists the codes that a report can give as the state of a dependency. Readers treat

@@ -33,6 +33,8 @@ type Checker struct {
 	// monitorBlocks says that Monitor has found a blocking problem. Check then runs all rules,
 	// because the essential ones alone may miss it.
 	monitorBlocks atomic.Bool
+	// isServed says that a check has found a table that relays have served.
+	isServed atomic.Bool
 	// mayPurge is the verdict of a relay's latest check on deleting marked rows.
 	mayPurge atomic.Bool
 	// latestOwnTables are the relayfleet_* tables that the latest check has found, or nil.
@@ -361,7 +363,10 @@ func (c *Checker) run(ctx context.Context, caller facts.Caller, steps func(conte
 	if caller.IsRelay {
 		c.mayPurge.Store(!slices.ContainsFunc(r.findings, Finding.ForbidsPurge))
 	}
-	pointToSuggest(r.findings)
+	if r.facts.WasComplete() {
+		c.isServed.Store(true)
+	}
+	c.pointToSuggest(r.findings)
 	withholdIndexesOfDoubtfulMark(r.findings)
 	isAdopted := r.facts.IsServed() || r.facts.Adoption.IsChosen()
 	hasMark := r.facts.HasColumn(r.facts.Mapping.SentAt)
@@ -374,15 +379,25 @@ func (c *Checker) run(ctx context.Context, caller facts.Caller, steps func(conte
 // SuggestAdvice ends the advice of each finding that another mapping may fix.
 const SuggestAdvice = "; relayfleet schema suggest prints a mapping that fits the table"
 
-func pointToSuggest(findings []Finding) {
+func (c *Checker) pointToSuggest(findings []Finding) {
 	if slices.ContainsFunc(findings, func(f Finding) bool { return slices.Contains(f.Details, problem.DetailMarkLost) }) {
 		return // The mark must be restored first.
 	}
 	for i, f := range findings {
-		if f.Severity == Blocking && f.Code.IsMappingMismatch(f.Details) {
+		if f.Severity == Blocking && f.Code.NeedsSuggestion(c.WithServed(f.Code, f.Details)) {
 			findings[i].Advice += SuggestAdvice
 		}
 	}
+}
+
+// WithServed returns the details of a problem, with DetailServed added to a mapping mismatch if a
+// check has found the table served. The problem may also come from a statement that has failed
+// between two checks. PresetMismatch is left alone, because it needs a whole new mapping.
+func (c *Checker) WithServed(code problem.Code, details []string) []string {
+	if !c.isServed.Load() || code == problem.PresetMismatch || !code.IsMappingMismatch(details) {
+		return details
+	}
+	return append([]string{problem.DetailServed}, details...) // It comes first, because the operator cuts long lists.
 }
 
 // withholdIndexesOfDoubtfulMark removes the SQL that builds indexes while MarkChanged is found.

@@ -50,7 +50,7 @@ func TestRepairAddsOnlyColumnsThatCannotHaveBeenRenamed(t *testing.T) {
 		"no candidate":          {queue, "version int", "ALTER TABLE outbox DROP created_at", ""},
 		"stripped by an ORM":    {queue, "version int", dropState + ", DROP topic, DROP headers, DROP created_at", ""},
 		"stripped and renamed":  {queue, "weight real", dropState + "; ALTER TABLE outbox RENAME key TO k", `in "k", "lane": set mapping.columns.key`},
-		"stripped and replaced": {queue, "weight real", dropState + ", ADD k text, DROP key, DROP topic", `in "k": set mapping.columns.key`},
+		"stripped and replaced": {queue, "weight real", dropState + ", ADD k text, DROP key, DROP topic", `in "lane", "k": set mapping.columns.key`},
 		"renames after drops": {
 			queue, "a real, b real", "ALTER TABLE outbox DROP a, DROP b; ALTER TABLE outbox RENAME topic TO x; ALTER TABLE outbox RENAME attempts TO n",
 			`"x": set mapping.columns.topic`,
@@ -106,7 +106,8 @@ func TestRepairCreatesNoTableInPlaceOfARenamedOne(t *testing.T) {
 	requireRepair()
 	database.Exec(t, d.Owner, "ALTER TABLE outbox RENAME TO events")
 	requireProblem(t, checker.Check(t.Context()), problem.TableMissing, problem.DetailMoved, "schema_public", "table_events")
-	requireNoRepair(t, checker, `has become "public"."events"`)
+	requireNoRepair(t, checker, `has become "public"."events"; correct the setting table`)
+	require.NotRegexp(t, "CREATE|schema (print|apply)", checker.Check(t.Context()).Error())
 
 	printed, err := schema.PrintOutbox(d.Table, d.Mapping, use, schema.Changes{})
 	require.NoError(t, err)

@@ -106,3 +106,27 @@ func testPlaceholdersOfOtherGuides(u *user) {
 	require.ErrorContains(u.t, u.pasteBlock(code("rows-to-shards/drop")), "unpublished events")
 	u.sql("UPDATE outbox SET status = 'SENT';" + code("rows-to-shards/drop"))
 }
+
+// testUnfinishedMark chooses to publish the existing rows after a recipe's block has failed.
+func testUnfinishedMark(u *user) {
+	u.sql("CREATE TABLE outbox (" + eventColumns + `, key text);
+		INSERT INTO outbox (id, payload) VALUES (1000, 'sent'), (1001, 'waiting'); ALTER SEQUENCE outbox_id_seq RESTART 2000`)
+	u.configure("mapping: {columns: {sentAt: relay_sent_at}}")
+	block := strings.ReplaceAll(guideBlocks(u.t)("existing-tables/mark"), `"OutboxEvent"`, "outbox")
+	u.requireUnanswered(block)
+	for _, command := range []string{check, apply + publishRows, provision + publishRows, apply + " --existing-rows skip"} {
+		said := u.refused(command)
+		require.Regexp(u.t, "relay_new_sent_at .* finish that SQL; .* every row counts as waiting", said)
+		require.NotRegexp(u.t, "ADD |suggest", said)
+	}
+	require.NoError(u.t, u.pasteBlock(guideAnswers.Replace(block)))
+	u.requirePublished(publishRows, "waiting")
+
+	// The unanswered SQL of MarkChanged leaves the same column, which must stop neither mapping.
+	u.configure("mapping: {columns: {sentAt: done_at}}")
+	u.sql("ALTER TABLE outbox ADD relay_new_sent_at timestamptz")
+	require.Contains(u.t, u.refused(provision), "WAS_RIGHT")
+	u.configure("mapping: {columns: {sentAt: relay_sent_at}}")
+	u.sql("ALTER TABLE outbox DROP last_error; INSERT INTO outbox (payload) VALUES ('later')")
+	u.requirePublished("", "waiting", "later")
+}

@@ -82,3 +82,49 @@ func testRetentionIsNotShortened(u *user) {
 func asOneLine(yaml string) string {
 	return strings.Join(strings.Fields(strings.ReplaceAll(yaml, "#", "")), " ")
 }
+
+// requireNoSuggestion returns the log and the result of a Job that refuses the table.
+func (u *user) requireNoSuggestion() (log, result string) {
+	log = u.refused(provision + " --result result")
+	assert.NotRegexp(u.t, "(?i)suggest|---", log)
+	assert.NotContains(u.t, u.refused(check), "suggest")
+	result, _ = u.run("cat result")
+	return log, result
+}
+
+// The suggestion knows only the usual names, so its fields would unmap the topic.
+func testNoSuggestionAfterARename(u *user) {
+	u.configure("")
+	u.requirePublished("")
+	u.sql("ALTER TABLE outbox RENAME topic TO stream")
+	log, result := u.requireNoSuggestion()
+	assert.Contains(u.t, log, "set mapping.columns.topic to the right column")
+	assert.Contains(u.t, result, `"code":"ColumnsMissing","details":["served","recordUnmapped","topic","candidate_stream"]`)
+	assert.NotContains(u.t, u.refused(apply), "suggest")
+	assert.NotContains(u.t, u.refused(check+" -o json"), `"served"`)
+	fields, _ := u.run(suggestSpec)
+	assert.Contains(u.t, fields, "Copy these fields")
+
+	u.sql("ALTER TABLE outbox RENAME stream TO topic")
+	u.configure("mapping: {preset: Relayfleet}")
+	assert.Contains(u.t, u.refused(provision), "Copy these fields", "another preset needs a whole mapping")
+	assert.Contains(u.t, u.refused(check), "relayfleet schema suggest")
+}
+
+func testNoSuggestionAfterAStrip(u *user) {
+	u.configure("")
+	u.requirePublished("")
+	u.sql(stripState + "; INSERT INTO outbox (payload) VALUES ('1')")
+	log, result := u.requireNoSuggestion()
+	assert.Contains(u.t, log, "provision.table.existingRows")
+	assert.Contains(u.t, result, `"code":"StatusUnmapped","details":["served"]`)
+	u.requirePublished(publishRows, "1")
+}
+
+func testNoSuggestionInRows(u *user) {
+	u.configure("mapping: {preset: Relayfleet}")
+	u.requirePublished("")
+	u.sql("ALTER TABLE outbox RENAME headers TO extra")
+	log, _ := u.requireNoSuggestion()
+	assert.Contains(u.t, log, "set mapping.columns.headers to the right column")
+}

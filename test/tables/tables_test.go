@@ -97,7 +97,9 @@ func TestExistingTables(t *testing.T) {
 		"unmapped status": testUnmappedStatus, "unmapping a served status": testUnmappingAServedStatus,
 		"comparison with a copy": testComparisonWithACopy,
 		"business column":        testBusinessColumnOnAServedTable, "due time and mark": testDueTimeAndMark,
-		"placeholders of other guides": testPlaceholdersOfOtherGuides,
+		"placeholders of other guides": testPlaceholdersOfOtherGuides, "unfinished mark": testUnfinishedMark,
+		"no suggestion after a rename": testNoSuggestionAfterARename, "no suggestion after a strip": testNoSuggestionAfterAStrip,
+		"no suggestion in rows": testNoSuggestionInRows,
 	}
 	for _, columnType := range effort.EveryNth(4, []string{"bytea", "text", "json", "jsonb"}) {
 		tests["recipes for "+columnType] = func(u *user) { testRecipesTakeAnyPayload(u, columnType) }

@@ -77,7 +77,7 @@ func stageColumns(f facts.Facts) (staged facts.Facts, prepare, complete []string
 		delete(others, name)
 		return temporary
 	}
-	staged.Mapping.SentAt = stage(f.Mapping.SentAt, "relay_new_sent_at")
+	staged.Mapping.SentAt = stage(f.Mapping.SentAt, facts.InterimSentAt)
 	staged.Mapping.FailedAt = stage(f.Mapping.FailedAt, "relay_new_failed_at")
 	return staged, prepare, append(complete, AddColumns(f, slices.Sorted(maps.Keys(others))...)...)
 }

@@ -16,6 +16,10 @@ import (
 // keeps them apart from the application's columns.
 const OwnPrefix = "relay_"
 
+// InterimSentAt is the name that printed SQL and the recipes give a new sentAt until they have
+// marked the published rows in it.
+const InterimSentAt = OwnPrefix + "new_sent_at"
+
 // contentRoles are the parts of a record that Apply can add as empty columns.
 var contentRoles = []string{"key", "topic", "headers", "content_type"}
 

@@ -38,6 +38,10 @@ func judgeMissing(ctx context.Context, db *facts.Session, f facts.Facts, found F
 	if isLost, err := hasLostMark(ctx, db, f); isLost || err != nil {
 		return adviseLostMark(f, found), err
 	}
+	if f.Mapping.ByShard() && f.IsPlanned(f.Mapping.SentAt) && f.HasColumn(facts.InterimSentAt) {
+		found.Details, found.Advice = append([]string{problem.DetailMarkUnfinished}, found.Details...), problem.UnfinishedMarkAdvice
+		return found, nil
+	}
 	candidates := inputCandidates(f)
 	isForStatus := f.Caller.IsOwner || (f.Caller.IsRelay && f.WasComplete())
 	if len(candidates) > 0 && isForStatus {

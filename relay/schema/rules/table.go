@@ -43,8 +43,7 @@ func MissingTable(payload string) Query {
 		case wasMoved:
 			found.Details = problem.MovedTableDetails(moved.Schema, moved.Name)
 			found.Message += ": the table that relays have served under that name has become " + moved.SQL()
-			found.Advice = "name that table in the settings. " +
-				"For a fresh table instead, run the CREATE TABLE that schema print shows, and then schema apply"
+			found.Advice = "correct the setting table, which is spec.table in an OutboxRelay"
 		case len(f.ChangedRoles()) == 0:
 			found.Statements, found.newSequence, err = ddl.CreatePreset(ctx, db, f, payload)
 			if err != nil {
