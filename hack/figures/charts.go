@@ -29,7 +29,7 @@ type bar struct {
 
 // colours can be told apart with each common kind of colour blindness.
 var colours = map[results.Contender]string{
-	results.TwoRelays: "#0072b2", results.TwoRelaysTableOrder: "#0072b2",
+	results.TwoRelays: "#0072b2", results.TwoRelaysLargeBatches: "#0072b2", results.TwoRelaysTableOrder: "#0072b2",
 	results.Debezium: "#d55e00", results.DebeziumExactlyOnce: "#d55e00",
 	results.TwoPollers: "#666666",
 }

@@ -10,17 +10,19 @@ import (
 // compared lists the contenders of the charts and the main tables, in their order. All have a
 // synchronous standby.
 var compared = []results.Contender{
-	results.TwoRelays, results.TwoRelaysTableOrder, results.Debezium, results.DebeziumExactlyOnce, results.TwoPollers,
+	results.TwoRelays, results.TwoRelaysLargeBatches, results.TwoRelaysTableOrder,
+	results.Debezium, results.DebeziumExactlyOnce, results.TwoPollers,
 }
 
-// names gives each contender with its delivery mode. That of Table ordering, exactly once, would
-// not fit into the charts.
+// names gives each contender with its delivery mode. The variants of two relays deliver exactly
+// once too, but that would not fit into the charts.
 var names = map[results.Contender]string{
-	results.TwoRelays:           "Two relays, exactly once",
-	results.TwoRelaysTableOrder: "Two relays, Table ordering",
-	results.Debezium:            "Debezium, at least once",
-	results.DebeziumExactlyOnce: "Debezium, exactly once",
-	results.TwoPollers:          "Two pollers, at least once",
+	results.TwoRelays:             "Two relays, exactly once",
+	results.TwoRelaysLargeBatches: "Two relays, batches of 5,000",
+	results.TwoRelaysTableOrder:   "Two relays, Table ordering",
+	results.Debezium:              "Debezium, at least once",
+	results.DebeziumExactlyOnce:   "Debezium, exactly once",
+	results.TwoPollers:            "Two pollers, at least once",
 }
 
 // steadyRates are the commits per second that the machine sustains with every contender.

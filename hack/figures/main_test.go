@@ -80,6 +80,18 @@ func TestTableOrderingIsInTheMainTables(t *testing.T) {
 	}
 }
 
+func TestLargeBatchesStandBesideTheDefault(t *testing.T) {
+	var run results.Run
+	for _, c := range []results.Contender{results.TwoPollers, results.TwoRelaysLargeBatches, results.TwoRelays} {
+		run.Drain = append(run.Drain, results.Drain{Contender: c, EventsPerSecondByRun: []float64{1}})
+	}
+	all := tables(run)
+	for _, name := range []string{"drain", "memory"} {
+		assert.Equal(t, "Two relays, batches of 5,000", all[name].rows[1][0], name)
+	}
+	assert.NotContains(t, all["summary"].header, "Two relays, batches of 5,000")
+}
+
 func TestMissingP99IsADash(t *testing.T) {
 	assert.Equal(t, "27 / –", percentiles(results.Rate{P50Ms: 27}))
 	assert.Equal(t, "12 / 59", percentiles(results.Rate{P50Ms: 12, P99Ms: 59}))

@@ -63,6 +63,8 @@
 //	two relays, Table ordering
 //	                        the same with ordering.mode Table and its indexes; in rates, drain and
 //	                        kills
+//	two relays, batches of 5,000
+//	                        the first with the pollers' batch size; only in drain
 //	Debezium                with BENCH_PEERS=1
 //	Debezium, exactly once  with BENCH_PEERS=1: distributed Connect, a Kafka transaction for each
 //	                        poll, backoffs of 1 ms, and a read_committed consumer

@@ -17,12 +17,16 @@ import (
 const (
 	twoRelaysName   = "two relays, exactly once"
 	tableOrderName  = "two relays, Table ordering"
+	largeBatchName  = "two relays, batches of 5,000"
 	singleName      = "no standby, at least once"
 	singleOnceName  = "no standby, exactly once"
 	twoNotifiedName = "no standby, two relays"
 	// ofOther ends the name of a fleet that runs the program of BENCH_OTHER.
 	ofOther = ", other program"
 )
+
+// largeBatch is the pollers' batch size.
+const largeBatch = 5000
 
 // ordinaryDay is a run of BENCH=everyday.
 type ordinaryDay struct {
@@ -143,6 +147,9 @@ func (d *ordinaryDay) ratesAndDrains(ctx context.Context) error {
 	all := slices.Concat(
 		d.fleets(d.home, twoRelaysName, twoRelaysName+ofOther, tableOrderName), d.rivals,
 		d.fleets(d.plain, singleName, singleOnceName, singleOnceName+ofOther))
+	if d.wantsPart(drainPart) {
+		all = append(all, d.fleets(d.home, largeBatchName)...)
+	}
 	if d.wantsPart(drainPart) && d.wants(avroName) {
 		avro, stop := d.withAvro()
 		defer stop()
@@ -150,7 +157,8 @@ func (d *ordinaryDay) ratesAndDrains(ctx context.Context) error {
 	}
 	turns, err := survivorsInTurn(ctx, d.bench, all, func(e entrant, run int) (r turnResult, err error) {
 		err = e.takeTurn(ctx, d.warmUpAt(warmUpRate), func(w warmEntrant) (err error) {
-			if d.wantsPart(ratesPart) && w.name() != avroName {
+			onlyDrains := w.name() == avroName || w.name() == largeBatchName
+			if d.wantsPart(ratesPart) && !onlyDrains {
 				r.byRate, err = w.measureRates(ctx, d.options, run)
 			}
 			if err == nil && d.wantsPart(drainPart) {
@@ -201,10 +209,14 @@ func (d *ordinaryDay) fleets(s *site, names ...string) (wanted []entrant) {
 		if kind == tableOrderName {
 			relay.ordering.Mode = settings.OrderTable
 		}
-		if kind == twoRelaysName || kind == tableOrderName { // The checklist leaves the trigger out beside a standby.
+		if kind == largeBatchName {
+			relay.batchSize = largeBatch
+		}
+		hasStandby := kind == twoRelaysName || kind == tableOrderName || kind == largeBatchName
+		if hasStandby { // The checklist leaves the trigger out beside a standby.
 			relay.wakeUp.Mode = settings.WakeUpPoll
 		}
-		if kind == twoRelaysName || kind == tableOrderName || kind == twoNotifiedName {
+		if hasStandby || kind == twoNotifiedName {
 			size = 2
 		}
 		wanted = append(wanted, entrant{newFleet(relay, size), s})

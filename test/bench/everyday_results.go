@@ -21,6 +21,7 @@ import (
 var contenderIDs = map[string]results.Contender{
 	twoRelaysName:    results.TwoRelays,
 	tableOrderName:   results.TwoRelaysTableOrder,
+	largeBatchName:   results.TwoRelaysLargeBatches,
 	debeziumName:     results.Debezium,
 	debeziumOnceName: results.DebeziumExactlyOnce,
 	pollersName:      results.TwoPollers,

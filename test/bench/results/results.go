@@ -116,6 +116,8 @@ const (
 	DebeziumExactlyOnce Contender = "debezium-exactly-once"
 	// TwoRelaysTableOrder is TwoRelays with ordering mode Table.
 	TwoRelaysTableOrder Contender = "two-relays-table-order"
+	// TwoRelaysLargeBatches is TwoRelays with the pollers' batch size. It only drains.
+	TwoRelaysLargeBatches Contender = "two-relays-large-batches"
 	// TwoPollers are replicas of the hand-written program in test/bench/poller.
 	TwoPollers Contender = "two-pollers"
 )
