@@ -46,7 +46,7 @@ var Catalog = []Condition{
 	{
 		Name: v1alpha1.ConditionStalled, Present: "only when True",
 		Summary: "The resource needs a fix from you, and recovers on its own once you have made it. " +
-			"Relays that are already running are not affected.\n\n" +
+			"Running relays go on, unless the problem stops them too, as a missing table does.\n\n" +
 			"A problem that waiting will not solve, such as a missing Secret, " +
 			"table or topic, also makes the resource Stalled after a minute. " +
 			"You will find those reasons under Provisioned, DatabaseReachable, SchemaValid, BrokerReachable or SchemaRegistryReachable.",

@@ -198,7 +198,8 @@ var (
 		},
 		Meaning: "The table does not exist, is a view, or is not visible to the role. " +
 			"Relays also need `relayfleet_crashes` and, with ExactlyOnce, `relayfleet_journal`.",
-		Action: "[Create the table](../guides/tables.md), correct `spec.table`, or grant USAGE on the schema. " +
+		Action: "If the table was renamed or moved, [correct `spec.table`](../guides/tables.md#rename-a-column-or-the-table). " +
+			"Otherwise check that name and USAGE on its schema, or [create the table](../guides/tables.md). " +
 			"Make sure that your [ORM's migrations](../guides/tables.md#orm-migrations) do not drop it.",
 		InRows: "Relays need neither `relayfleet_crashes` nor `relayfleet_journal`.",
 	})
@@ -222,7 +223,8 @@ var (
 			{DetailMarkUnfinished, "table {table} lacks the column that marks its published rows: " + UnfinishedMarkAdvice},
 		},
 		Meaning: "A mapped column does not exist. `schema check` shows which columns `schema apply` can add, and which are optional.",
-		Action:  "Correct `spec.mapping`, where `\"\"` omits an optional column. `provision.table` or `schema apply` adds the relays' own.",
+		Action: "If the column was renamed, [put its new name into `spec.mapping`](../guides/tables.md#rename-a-column-or-the-table). " +
+			"There, `\"\"` omits an optional column. `provision.table` or `schema apply` adds the relays' own.",
 	})
 	ColumnsMistyped = define("ColumnsMistyped", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
