@@ -144,7 +144,7 @@ func TestNextStepNamesTheColumnThatMarksRows(t *testing.T) {
 		plugintest.SetCondition(relay, condition, metav1.ConditionFalse, reason, message)
 		plugintest.SetCondition(relay, "Ready", metav1.ConditionFalse, reason, message)
 		next := fleet.Summarize(relay, time.Now()).Next
-		assert.Contains(t, next, `"done" or "processed_at" may mark published rows. At a first takeover, map`)
+		assert.Contains(t, next, `"done" or "processed_at" may mark published rows. If the table is new to relays, map`)
 		assert.NotRegexp(t, "Publish|suggest", next, "only the operator knows whether a suggestion would help")
 	}
 }

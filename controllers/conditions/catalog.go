@@ -185,8 +185,9 @@ var Catalog = []Condition{
 			{
 				ReasonExistingRows, "False",
 				"The table contains rows that may already have been published.",
-				"At a first takeover, map any column that marks published rows. If relays have served the table, leave the mapping alone. " +
-					"Only then set `provision.table.existingRows` for the [unmarked rows](../guides/tables.md#existing-rows).",
+				"If the table is new to relays, map any column that marks published rows, " +
+					"and only then set `provision.table.existingRows` for the [unmarked rows](../guides/tables.md#existing-rows). " +
+					"If relays have served it, [leave the mapping alone](../guides/tables.md#orm-migrations), and follow the message.",
 			},
 			{
 				string(problem.DestinationProtected), "False",

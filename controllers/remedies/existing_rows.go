@@ -23,7 +23,7 @@ func existingRows(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 		publish + "; Skip sends none, not even waiting events"
 	if slices.Contains(details, problem.DetailServed) {
 		choice = "if it has never kept a published or skipped row, leave spec.mapping alone and set spec.provision.table.existingRows: " +
-			publish + "; otherwise first restore the mark of those rows"
+			publish + "; otherwise suspend the fleet, and restore the mark of those rows"
 	}
 	if table := spec.Provision.Table; table != nil && table.ExistingRows == "Skip" {
 		choice = "Skip is not applied a second time, so run relayfleet schema apply --existing-rows skip, " +

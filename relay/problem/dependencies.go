@@ -224,7 +224,8 @@ var (
 		},
 		Meaning: "A mapped column does not exist. `schema check` shows which columns `schema apply` can add, and which are optional.",
 		Action: "If the column was renamed, [put its new name into `spec.mapping`](../guides/tables.md#rename-a-column-or-the-table). " +
-			"There, `\"\"` omits an optional column. `provision.table` or `schema apply` adds the relays' own.",
+			"Otherwise correct the mapping, where `\"\"` omits an optional column. " +
+			"`provision.table` or `schema apply` adds the relays' own.",
 	})
 	ColumnsMistyped = define("ColumnsMistyped", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
@@ -304,7 +305,7 @@ var (
 			"then set spec.provision.table.existingRows, where Publish sends all other rows, {afterPublishing}"}},
 		Meaning: "An unmapped column [seems to mark](findings.md#columns-that-may-mark-rows) some rows as published. " +
 			"Relays ignore that column, so they would publish those rows again.",
-		Action: "At a first takeover, map the column. " +
+		Action: "If the table is new to relays, map the column. " +
 			"If it means something else, or relays have served the table, leave it unmapped, and " +
 			"[decide what to do with the existing rows](../guides/tables.md#existing-rows).",
 	})
