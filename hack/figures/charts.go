@@ -85,9 +85,9 @@ func drainChart(run results.Run) chart {
 // The layout, in px. A narrow chart stays legible on a phone. The columns of names and labels fit a
 // wide font such as DejaVu Sans.
 const (
-	width      = 580
+	width      = 594
 	margin     = 12
-	zero       = 222
+	zero       = 236
 	longestBar = 260
 	rowHeight  = 24
 	barHeight  = 16

@@ -109,6 +109,6 @@ func TestBarsStartAtZeroAndShareOneScale(t *testing.T) {
 		{bars: []bar{{contender: results.Debezium, solid: 20, pale: 40}}},
 	}}.svg()
 	for _, length := range []string{"65.0", "130.0", "260.0"} {
-		assert.Regexp(t, `<rect x="222" [^>]* width="`+length+`"`, svg)
+		assert.Regexp(t, `<rect x="236" [^>]* width="`+length+`"`, svg)
 	}
 }
