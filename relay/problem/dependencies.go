@@ -224,8 +224,8 @@ var (
 		},
 		Meaning: "A mapped column does not exist. `schema check` shows which columns `schema apply` can add, and which are optional.",
 		Action: "If the column was renamed, [put its new name into `spec.mapping`](../guides/tables.md#rename-a-column-or-the-table). " +
-			"Otherwise correct the mapping, where `\"\"` omits an optional column. " +
-			"`provision.table` or `schema apply` adds the relays' own.",
+			"The relays' own columns need no mapping: `schema apply` or `provision.table` adds them, " +
+			"unless the condition Provisioned asks a question. Otherwise correct the mapping, where `\"\"` omits an optional column.",
 	})
 	ColumnsMistyped = define("ColumnsMistyped", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
@@ -300,7 +300,8 @@ var (
 		Message: "in table {table}, {markers} may mark published rows: copy the suggested fields first, and check that they map it; " +
 			"if it means something else, leave it unmapped and set spec.provision.table.existingRows, " +
 			"where Publish sends the rows that it marks too, {afterPublishing}",
-		Variants: []Variant{{DetailServed, "in table {table}, {markers} may mark published rows, but mapping it could lose waiting events: " +
+		Variants: []Variant{{DetailServed, "in table {table}, {markers} may mark published rows, " +
+			"but mapping it could lose waiting events: " +
 			"if another publisher has sent some rows, stop it and mark them in the column of mapping.columns.sentAt; " +
 			"then set spec.provision.table.existingRows, where Publish sends all other rows, {afterPublishing}"}},
 		Meaning: "An unmapped column [seems to mark](findings.md#columns-that-may-mark-rows) some rows as published. " +

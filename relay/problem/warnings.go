@@ -155,8 +155,8 @@ var (
 	RowsWithoutDueTime = define("RowsWithoutDueTime", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "some waiting rows have no due time, or a zero timestamp as their publication time, so no relay picks them up",
-		Meaning: "Some of the newest 100 rows have a zero timestamp, such as the year 1, in `sent_at`, so relays treat them as published. " +
-			"A table with a `partitionKey` is not checked.",
+		Meaning: "Some of the newest 100 rows have a zero timestamp, such as the year 1, in `sent_at`, " +
+			"so relays treat them as published. A table with a `partitionKey` is not checked.",
 		InRows: "Some waiting rows have a NULL due time, so they are never claimed. " +
 			"Run the UPDATE that the finding prints, and make `next_attempt_at` NOT NULL.",
 	})
