@@ -139,13 +139,20 @@ func TestNextStepNamesTheContainerEvenIfTheOperatorDoesNot(t *testing.T) {
 
 func TestNextStepNamesTheColumnThatMarksRows(t *testing.T) {
 	for condition, reason := range map[string]string{"Provisioned": "ExistingRows", "SchemaValid": "StatusUnmapped"} {
-		relay := fleetWith()
-		message := remedies.Message(problem.Schema.Row(problem.StatusUnmapped), &relay.Spec, []string{"candidate_done", "candidate_processed_at"})
-		plugintest.SetCondition(relay, condition, metav1.ConditionFalse, reason, message)
-		plugintest.SetCondition(relay, "Ready", metav1.ConditionFalse, reason, message)
-		next := fleet.Summarize(relay, time.Now()).Next
-		assert.Contains(t, next, `"done" or "processed_at" may mark published rows. If the table is new to relays, map`)
-		assert.NotRegexp(t, "Publish|suggest", next, "only the operator knows whether a suggestion would help")
+		nextFor := func(details ...string) string {
+			relay := fleetWith()
+			message := remedies.Message(problem.Schema.Row(problem.StatusUnmapped), &relay.Spec, details)
+			plugintest.SetCondition(relay, condition, metav1.ConditionFalse, reason, message)
+			plugintest.SetCondition(relay, "Ready", metav1.ConditionFalse, reason, message)
+			return fleet.Summarize(relay, time.Now()).Next
+		}
+		next := nextFor("candidate_done", "candidate_processed_at")
+		assert.Contains(t, next, `"done" or "processed_at" may mark published rows. Copy the suggested fields`)
+		assert.NotContains(t, next, "Publish")
+
+		next = nextFor("candidate_done", problem.DetailServed)
+		assert.Contains(t, next, `"done" may mark published rows.`)
+		assert.NotRegexp(t, "Publish|suggest", next)
 	}
 }
 

@@ -25,7 +25,7 @@ type badInput struct {
 	database problem.Code
 	schema   problem.Code
 	broker   problem.Code
-	columns  []string
+	details  []string
 }
 
 func badURI(content func(f *fleet) string) func(*fleet) {
@@ -108,7 +108,7 @@ func badInputs(t *testing.T) []badInput {
 			input:    "the table lacks columns",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox RENAME claim_token TO hidden") },
 			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox RENAME hidden TO claim_token") },
-			database: problem.OK, schema: problem.ColumnsMissing, broker: problem.OK, columns: []string{"claim_token"},
+			database: problem.OK, schema: problem.ColumnsMissing, broker: problem.OK, details: []string{problem.DetailServed, "claim_token"},
 		}, {
 			input: "the role lacks grants",
 			breakIt: func(f *fleet) {
@@ -123,7 +123,7 @@ func badInputs(t *testing.T) []badInput {
 			input:    "the table refuses a status of the mapping",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox ADD CONSTRAINT own CHECK (status <> 'FAILED')") },
 			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox DROP CONSTRAINT own") },
-			database: problem.OK, schema: problem.StatusNotAllowed, broker: problem.OK, columns: []string{"status"},
+			database: problem.OK, schema: problem.StatusNotAllowed, broker: problem.OK, details: []string{problem.DetailServed, "status"},
 		}, {
 			input:    "row security hides the rows",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox ENABLE ROW LEVEL SECURITY") },
@@ -133,7 +133,7 @@ func badInputs(t *testing.T) []badInput {
 			input:    "the id is not unique",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox DROP CONSTRAINT outbox_pkey CASCADE") },
 			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox ADD PRIMARY KEY (id)") },
-			database: problem.OK, schema: problem.IDNotUnique, broker: problem.OK, columns: []string{"id"},
+			database: problem.OK, schema: problem.IDNotUnique, broker: problem.OK, details: []string{problem.DetailServed, "id"},
 		}, {
 			input: "a pooler in transaction mode that the settings do not know of",
 			breakIt: func(f *fleet) {
@@ -191,8 +191,8 @@ func requireReported(t *testing.T, r *relay, w badInput) {
 		})
 	got := r.report()
 	require.Equal(t, report.Waiting, got.State)
-	if w.columns != nil {
-		require.Equal(t, w.columns, got.Schema.Details)
+	if w.details != nil {
+		require.Equal(t, w.details, got.Schema.Details)
 	}
 	if w.schema == problem.OK {
 		r.await("the backlog", func(c report.Report) bool { return c.Backlog != nil && c.Backlog.Eligible == 200 })

@@ -47,6 +47,9 @@ func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 		return "Read the relays' errors with " + command("logs", relay, "") + "."
 	}
 	action := plainText(conditions.Action(c.Type, c.Reason))
+	if remedies.AsksToCopyFirst(c.Message) {
+		action = "Copy the suggested fields first. " + action
+	}
 	if sentence := remedies.MarkerSentence(c.Message); sentence != "" {
 		action = sentence + " " + action
 	}
