@@ -14,7 +14,7 @@ var migrationMutations = []mutation{
 	{
 		"migrations: a rename that hides behind dropped state columns",
 		overlay.Change{File: migrationFacts, Old: `f.WasServed() && f.MayHaveDroppedAllMissing()`, New: `f.WasServed()`},
-		test{"relay/schema", columnRepairTest + "/stripped and renamed"},
+		test{"relay/schema", columnRepairTest + "/state columns and a new name for the topic"},
 	},
 	{
 		"migrations: a stripped table whose key counts as dropped",

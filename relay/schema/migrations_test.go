@@ -51,6 +51,9 @@ func TestRepairAddsOnlyColumnsThatCannotHaveBeenRenamed(t *testing.T) {
 		"stripped by an ORM":    {queue, "version int", dropState + ", DROP topic, DROP headers, DROP created_at", ""},
 		"stripped and renamed":  {queue, "weight real", dropState + "; ALTER TABLE outbox RENAME key TO k", `in "k", "lane": set mapping.columns.key`},
 		"stripped and replaced": {queue, "weight real", dropState + ", ADD k text, DROP key, DROP topic", `in "lane", "k": set mapping.columns.key`},
+		"state columns and a new name for the topic": {
+			queue, "weight real", dropState + "; ALTER TABLE outbox RENAME topic TO x", `"x": set mapping.columns.topic`,
+		},
 		"renames after drops": {
 			queue, "a real, b real", "ALTER TABLE outbox DROP a, DROP b; ALTER TABLE outbox RENAME topic TO x; ALTER TABLE outbox RENAME attempts TO n",
 			`"x": set mapping.columns.topic`,
