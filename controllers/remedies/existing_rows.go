@@ -19,7 +19,7 @@ func existingRows(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 		return Message(problem.Schema.Row(problem.StatusUnmapped), spec, details)
 	}
 	publish := "Publish sends every row that mapping.columns.sentAt does not mark, " + afterPublishing(spec)
-	choice := "copy the suggested fields first, then set spec.provision.table.existingRows: " +
+	choice := copyFirst + ", then set spec.provision.table.existingRows: " +
 		publish + "; Skip sends none, not even waiting events"
 	if slices.Contains(details, problem.DetailServed) {
 		choice = "if it has never kept a published or skipped row, leave spec.mapping alone and set spec.provision.table.existingRows: " +

@@ -34,8 +34,7 @@ func Message(row problem.Row, spec *v1alpha1.OutboxRelaySpec, details []string) 
 	return fill(row.Message, spec, details)
 }
 
-// withoutServed returns the details that say what a problem is about. Messages list them as
-// columns.
+// withoutServed removes DetailServed, which a message would otherwise list as a column.
 func withoutServed(details []string) []string {
 	return slices.DeleteFunc(slices.Clone(details), func(detail string) bool { return detail == problem.DetailServed })
 }

@@ -8,11 +8,12 @@ const suggestionIntro = "; this prints the fields that schema suggest proposes f
 // that does. The command is in backticks.
 func SuggestionNote(command string) string { return suggestionIntro + command }
 
+// copyFirst is also part of the message of problem.StatusUnmapped.
+const copyFirst = "copy the suggested fields first"
+
 // AsksToCopyFirst reports whether a message wants the suggested fields copied before the user
 // decides about the existing rows. That is so only for a table that is new to relays.
-func AsksToCopyFirst(message string) bool {
-	return strings.Contains(message, "copy the suggested fields first")
-}
+func AsksToCopyFirst(message string) bool { return strings.Contains(message, copyFirst) }
 
 // OffersSuggestion reports whether a message has a SuggestionNote. The reason does not tell,
 // because ColumnsMissing also stands for a lost mark.

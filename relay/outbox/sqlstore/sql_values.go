@@ -63,7 +63,7 @@ func columnNames(m outbox.Mapping) Values {
 }
 
 // sentValues mark a published row. SentTime is the column from which retention counts. With claims
-// by shard it spares the rows before EarliestSentTime, because no relay has sent them.
+// by shard, retention keeps the rows before EarliestSentTime, because no relay has sent them.
 func sentValues(m outbox.Mapping, shape outbox.Columns) Values {
 	sentTime, earliest := m.SentAt, EndOfZeroTimes
 	switch {

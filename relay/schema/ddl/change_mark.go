@@ -36,7 +36,7 @@ const (
 // are left to Apply, because psql would go on to build them after an error, and relays trust them.
 func ChangeMark(f facts.Facts, earlier []facts.Mark) []string {
 	staged, prepare, complete := stageColumns(f)
-	steps := []string{"SET LOCAL lock_timeout = '3s';"}
+	steps := []string{setLockTimeout}
 	for n, m := range earlier {
 		if len(earlier) > 1 {
 			steps = append(steps, "-- The answer for "+earlierLabel(n)+".")
@@ -70,7 +70,7 @@ func stageColumns(f facts.Facts) (staged facts.Facts, prepare, complete []string
 		if !f.Mapping.ByShard() || !f.IsPlanned(name) {
 			return name
 		}
-		prepare = append(prepare, fmt.Sprintf("BEGIN; SET LOCAL lock_timeout = '3s'; ALTER TABLE %s ADD IF NOT EXISTS %s %s; COMMIT;",
+		prepare = append(prepare, WithLockTimeout("ALTER TABLE %s ADD IF NOT EXISTS %s %s;",
 			f.Relation.Root, temporary, f.Planned[name].Definition()))
 		complete = append(complete, fmt.Sprintf("ALTER TABLE %s RENAME %s TO %s;", f.Relation.Root, temporary, quoted(name)))
 		staged.Layout.Columns[temporary] = f.Layout.Columns[name]
@@ -78,7 +78,7 @@ func stageColumns(f facts.Facts) (staged facts.Facts, prepare, complete []string
 		return temporary
 	}
 	staged.Mapping.SentAt = stage(f.Mapping.SentAt, facts.InterimSentAt)
-	staged.Mapping.FailedAt = stage(f.Mapping.FailedAt, "relay_new_failed_at")
+	staged.Mapping.FailedAt = stage(f.Mapping.FailedAt, facts.InterimPrefix+"failed_at")
 	return staged, prepare, append(complete, AddColumns(f, slices.Sorted(maps.Keys(others))...)...)
 }
 

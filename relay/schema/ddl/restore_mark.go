@@ -24,10 +24,8 @@ func RestoreMark(f facts.Facts, isPublished, isPublishedInSibling string) string
 		isInSibling := "tableoid NOT IN (SELECT relid FROM pg_partition_tree(" + literal(f.Table.SQL()) + "))"
 		updates += " " + fmt.Sprintf(update, f.Relation.Root, facts.And(isPublishedInSibling, notFailed, isInSibling))
 	}
-	const begin = "BEGIN; SET LOCAL lock_timeout = '3s'; "
-	return fmt.Sprintf(begin+"ALTER TABLE %[1]s ADD COLUMN IF NOT EXISTS relay_restored timestamptz; COMMIT; "+
-		begin+"%[2]s ALTER TABLE %[1]s RENAME relay_restored TO %[3]s; COMMIT;",
-		f.Relation.Root, updates, quoted(m.SentAt))
+	return WithLockTimeout("ALTER TABLE %s ADD COLUMN IF NOT EXISTS relay_restored timestamptz;", f.Relation.Root) + " " +
+		WithLockTimeout("%s ALTER TABLE %s RENAME relay_restored TO %s;", updates, f.Relation.Root, quoted(m.SentAt))
 }
 
 // InterimFlagDefault is the default of a flag while ClearMark runs, as PostgreSQL prints it.

@@ -16,9 +16,12 @@ import (
 // keeps them apart from the application's columns.
 const OwnPrefix = "relay_"
 
-// InterimSentAt is the name that printed SQL and the recipes give a new sentAt until they have
-// marked the published rows in it.
-const InterimSentAt = OwnPrefix + "new_sent_at"
+// InterimPrefix begins the name that printed SQL and the recipes give a new column until they have
+// filled it.
+const InterimPrefix = OwnPrefix + "new_"
+
+// InterimSentAt is the name of a new sentAt until the published rows have been marked in it.
+const InterimSentAt = InterimPrefix + "sent_at"
 
 // contentRoles are the parts of a record that Apply can add as empty columns.
 var contentRoles = []string{"key", "topic", "headers", "content_type"}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -171,5 +172,5 @@ func (g *guesser) mapDelay(c *Column) {
 	e.Kind = Prerequisite
 	e.Why = fmt.Sprintf("The due time %s has no zone and is taken as UTC, but its default is local time, and the database is in %s. "+
 		"Events would be off by that offset. The application must write UTC there too.", scalar(c.Name), g.table.Zone)
-	e.SQL = []string{withLockTimeout("ALTER TABLE %s ALTER %s SET DEFAULT (now() AT TIME ZONE 'UTC');", g.table.SQL(), c.sql())}
+	e.SQL = []string{ddl.WithLockTimeout("ALTER TABLE %s ALTER %s SET DEFAULT (now() AT TIME ZONE 'UTC');", g.table.SQL(), c.sql())}
 }

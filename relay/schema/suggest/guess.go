@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
@@ -157,13 +158,7 @@ func choiceOfColumns(role, question string, columns []*Column) Entry {
 }
 
 func (g *guesser) addColumnSQL(ownName, definition string) string {
-	return withLockTimeout("ALTER TABLE %s ADD %s%s %s;", g.table.SQL(), ownPrefix, ownName, definition)
-}
-
-// withLockTimeout formats statements that lock the table, and wraps them in a transaction with a
-// timeout. While they wait for their lock, the application's inserts wait behind them.
-func withLockTimeout(format string, args ...any) string {
-	return "BEGIN; SET LOCAL lock_timeout = '3s'; " + fmt.Sprintf(format, args...) + " COMMIT;"
+	return ddl.WithLockTimeout("ALTER TABLE %s ADD %s%s %s;", g.table.SQL(), ownPrefix, ownName, definition)
 }
 
 func (g *guesser) addNotes(s state) {

@@ -3,6 +3,8 @@ package suggest
 import (
 	"fmt"
 	"slices"
+
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 )
 
 // guessIdentity maps the columns that identify a row and its event, and returns the row's id.
@@ -84,7 +86,7 @@ func (g *guesser) requireUniqueID() *Column {
 	}
 	index := fmt.Sprintf("CREATE UNIQUE INDEX CONCURRENTLY ON %s (%s);", g.table.SQL(), id.sql())
 	if keys := g.table.PartitionKeys; len(keys) > 0 {
-		index = withLockTimeout("CREATE UNIQUE INDEX ON %s (%s, %s);", g.table.SQL(), id.sql(), quoteName(keys[0]))
+		index = ddl.WithLockTimeout("CREATE UNIQUE INDEX ON %s (%s, %s);", g.table.SQL(), id.sql(), quoteName(keys[0]))
 		g.mapColumn("partitionKey", g.table.column(keys[0]), "The table is partitioned by it.")
 	}
 	e := columnEntry("id", id.Name, "Relays find a row by a unique index on an integer, uuid or text column, and the table has none.")

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
 // These phrases tell the user how to decide about existing rows. Spec rewords them.
@@ -96,16 +99,13 @@ const fillInCondition = "Replace YOUR CONDITION with one that holds only for the
 // the rows that the user names as sent. The application can write during the UPDATE. The column
 // gets its name last, so that the next suggestion never maps it unfilled.
 func (g *guesser) addMarkSQL(ownName, definition, value string) []string {
-	table, interim := g.table.SQL(), interimPrefix+ownName
+	table, interim := g.table.SQL(), facts.InterimPrefix+ownName
 	return []string{
-		withLockTimeout("ALTER TABLE %s ADD IF NOT EXISTS %s %s;", table, interim, definition),
-		withLockTimeout("UPDATE %s SET %s = %s WHERE (YOUR CONDITION); ALTER TABLE %[1]s RENAME %[2]s TO %[4]s;",
+		ddl.WithLockTimeout("ALTER TABLE %s ADD IF NOT EXISTS %s %s;", table, interim, definition),
+		ddl.WithLockTimeout("UPDATE %s SET %s = %s WHERE (YOUR CONDITION); ALTER TABLE %[1]s RENAME %[2]s TO %[4]s;",
 			table, interim, value, ownPrefix+ownName),
 	}
 }
-
-// interimPrefix begins the name of a column of addMarkSQL until it is filled.
-const interimPrefix = ownPrefix + "new_"
 
 // historyAge is the age from which a row may have been published long ago, instead of still
 // waiting.

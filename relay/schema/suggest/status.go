@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
 )
 
 type statuses struct{ ready, inProgress, sent, failed string }
@@ -66,7 +68,7 @@ func (g *guesser) requireStatus(s state) statuses {
 	e := columnEntry("status", ownPrefix+"status", "Only claims in rows wait for a due time, and they need a status column.")
 	e.Kind = Prerequisite
 	const definition = "text NOT NULL DEFAULT 'READY' CHECK (%sstatus IN ('READY', 'SENT', 'FAILED'))"
-	e.SQL = g.addMarkSQL("status", fmt.Sprintf(definition, interimPrefix), "'SENT'")
+	e.SQL = g.addMarkSQL("status", fmt.Sprintf(definition, facts.InterimPrefix), "'SENT'")
 	e.Why += " Compare first. Then stop the old publisher, run this and suggest again. " + fillInCondition
 	switch possible := g.possibleMarks(); {
 	case g.looksLikeClaim(s):
