@@ -60,6 +60,9 @@ func testNeverAcknowledgedRecordFailsAlone(t *testing.T, preset settings.Preset)
 	f := newFleetOf(t, sharedDatabase(t), preset).keepingRows()
 	half := effort.Pick(60, 1000)
 	f.Settings.BatchSize = effort.Pick(20, 100) // Each halving of the batch waits for a timeout.
+	// The broker's health check has to end within the lease. The shortest lease leaves it as little as
+	// two seconds, which is too short while the tests of a quick run compete for the machine.
+	f.SetLease(effort.Pick(2*settings.MinLease, settings.MinLease))
 	f.produce(half)
 	poison := f.addPoison()
 	f.produce(half)
