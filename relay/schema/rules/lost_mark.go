@@ -53,16 +53,12 @@ func hasLostChoice(f facts.Facts) bool {
 func adviseLostMark(f facts.Facts, found Finding) Finding {
 	m := f.Mapping
 	isPublished, point := "(POINT)", "a condition that holds only for rows before the oldest one that was not published"
-	for _, name := range []string{m.CreatedAt, m.Order()} {
-		if f.HasColumn(name) {
-			isPublished = quoted(name) + " < 'POINT'"
-			point = "the " + quoted(name) + " of the oldest row that was not published"
-			break
-		}
+	caveats := "An id that was added to existing rows does not show their order. "
+	if name := columnThatShowsOrder(f); name != "" {
+		isPublished, point, caveats = quoted(name)+" < 'POINT'", "the "+quoted(name)+" of the oldest row that was not published", ""
 	}
-	siblings := ""
 	if f.Relation.IsPartition {
-		siblings = "The other partitions of " + f.Relation.Root + " get the column too, and their fleets may be further behind: " +
+		caveats += "The other partitions of " + f.Relation.Root + " get the column too, and their fleets may be further behind: " +
 			"replace SIBLINGS with a condition that holds only for their published rows. "
 	}
 	found.Details = append([]string{problem.DetailMarkLost}, found.Details...)
@@ -70,8 +66,22 @@ func adviseLostMark(f facts.Facts, found Finding) Finding {
 	found.Advice = fmt.Sprintf("if the column has another name, correct mapping.columns.sentAt. Otherwise restore it with the SQL below, "+
 		"and then run schema apply for the rest. Replace POINT with %s, whether it was waiting or FAILED. %s"+
 		"Too early a point only repeats events, but too late a point loses them:\n    %s",
-		point, siblings, ddl.RestoreMark(f, isPublished, "(SIBLINGS)"))
+		point, caveats, ddl.RestoreMark(f, isPublished, "(SIBLINGS)"))
 	return found
+}
+
+// columnThatShowsOrder returns a column by which earlier rows have lower values, or "". An id that
+// was added after the migration does not qualify: PostgreSQL numbers existing rows by their places
+// in the table, where a later row can take the place that an earlier one has left.
+func columnThatShowsOrder(f facts.Facts) string {
+	switch m := f.Mapping; {
+	case f.HasColumn(m.CreatedAt):
+		return m.CreatedAt
+	case f.HasColumn(m.Order()) && !slices.Contains(f.Losses.NewerColumns, m.Order()):
+		return m.Order()
+	default:
+		return ""
+	}
 }
 
 // RepeatedSkip refuses to skip the existing rows after a migration has dropped the table that
