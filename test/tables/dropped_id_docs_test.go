@@ -30,8 +30,8 @@ func TestGuideRestoresADroppedID(t *testing.T) {
 	require.ElementsMatch(t, []string{"k 1", "k 2", "k 3", "k 4", "k 5", "k 6"}, s.records())
 }
 
-// A restored id numbers the rows by their places in the table. VACUUM frees earlier places for later
-// events, so marking the rows below the id of the oldest waiting event would lose some.
+// A restored id numbers the rows by their places in the table. VACUUM frees earlier places for
+// later events, so marking the rows below the id of the oldest waiting event would lose some.
 func TestLostMarkIsNotRestoredByANewID(t *testing.T) {
 	buildProgram(t)
 	u := newUser(t)
