@@ -26,9 +26,4 @@ var migrationMutations = []mutation{
 		overlay.Change{File: migrationFacts, Old: `f.HasRelayIndexes(), err`, New: `true, err`},
 		test{"relay/schema", "TestRepairCreatesNoTableInPlaceOfARenamedOne"},
 	},
-	{
-		"migrations: a lost mark that is restored by a new id",
-		overlay.Change{File: "relay/schema/rules/lost_mark.go", Old: ` && !slices.Contains(f.Losses.NewerColumns, m.Order())`},
-		test{"test/tables", "TestLostMarkIsNotRestoredByANewID"},
-	},
 }

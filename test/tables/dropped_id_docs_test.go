@@ -30,28 +30,32 @@ func TestGuideRestoresADroppedID(t *testing.T) {
 	require.ElementsMatch(t, []string{"k 1", "k 2", "k 3", "k 4", "k 5", "k 6"}, s.records())
 }
 
-// A restored id numbers the rows by their places in the table. VACUUM frees earlier places for
-// later events, so marking the rows below the id of the oldest waiting event would lose some.
-func TestLostMarkIsNotRestoredByANewID(t *testing.T) {
+// A column that is added again is filled in the rows' physical order, and VACUUM frees earlier
+// places for later events. A point at the oldest waiting event would then mark a newer one as sent.
+func TestLostMarkIsRestoredUpToTheLowestWaitingValue(t *testing.T) {
 	buildProgram(t)
-	u := newUser(t)
-	u.serve(keepRows, "")
-	published := u.records()
-	u.sql("INSERT INTO outbox (payload) VALUES ('older')")
-	u.sql("VACUUM (INDEX_CLEANUP ON) outbox")
-	u.sql("INSERT INTO outbox (payload) VALUES ('newer')")
-	u.sql(dropOtherColumns + dropMark + "ALTER TABLE outbox DROP created_at")
-	require.Contains(t, u.refused(apply), `"id" < 'POINT'`, "the original id shows the order")
-	u.sql("ALTER TABLE outbox DROP id")
-	u.sql(guideBlocks(t)("tables/restore-id"))
-	require.Equal(t, "newer", database.Query[string](t, u.db, "SELECT payload FROM outbox ORDER BY id LIMIT 1"))
+	for column, restoreColumns := range map[string]string{
+		"id":         guideBlocks(t)("tables/restore-id"),
+		"created_at": guideBlocks(t)("tables/restore-id") + "ALTER TABLE outbox ADD created_at timestamptz DEFAULT clock_timestamp()",
+	} {
+		t.Run(column, func(t *testing.T) {
+			u := newUser(t)
+			u.serve(keepRows, "")
+			u.sql("INSERT INTO outbox (payload) VALUES ('older')")
+			u.sql("VACUUM (INDEX_CLEANUP ON) outbox")
+			u.sql("INSERT INTO outbox (payload) VALUES ('newer')")
+			u.sql(dropOtherColumns + dropMark + "ALTER TABLE outbox DROP id, DROP created_at")
+			require.Contains(t, u.refused(apply), "Replace POINT with a condition that holds for no row that was waiting or FAILED.")
+			u.sql(restoreColumns)
+			require.Equal(t, "newer", database.Query[string](t, u.db, "SELECT payload FROM outbox ORDER BY "+column+" LIMIT 1"))
 
-	said := u.refused(apply)
-	require.NotContains(t, said, "< 'POINT'")
-	require.Contains(t, said, "An id that was added to existing rows does not show their order.")
-	restore := regexp.MustCompile(`BEGIN; .* COMMIT;`).FindString(said)
-	u.sql(strings.ReplaceAll(restore, "POINT", "payload NOT IN ('older', 'newer')"))
-	u.run(apply)
-	u.run(drain)
-	require.ElementsMatch(t, append(published, "k older", "k newer"), u.records())
+			said := u.refused(apply)
+			require.Contains(t, said, `Replace POINT with the lowest "`+column+`" of all rows that were waiting or FAILED.`)
+			point := database.Query[string](t, u.db, "SELECT min("+column+")::text FROM outbox WHERE payload IN ('older', 'newer')")
+			u.sql(strings.ReplaceAll(regexp.MustCompile(`BEGIN; .* COMMIT;`).FindString(said), "POINT", point))
+			u.run(apply)
+			u.run(drain)
+			require.Subset(t, u.records(), []string{"k older", "k newer"})
+		})
+	}
 }

@@ -50,38 +50,32 @@ func hasLostChoice(f facts.Facts) bool {
 
 // adviseLostMark replaces the fix for missing columns. Its SQL is part of the advice, because it
 // cannot run before the user has chosen a point.
+//
+// The point is the lowest value of the unpublished rows, and not the value of the oldest one. A
+// column that was added again is filled in the rows' physical order, whatever their age.
 func adviseLostMark(f facts.Facts, found Finding) Finding {
 	m := f.Mapping
-	isPublished, point := "(POINT)", "a condition that holds only for rows before the oldest one that was not published"
-	caveats := "An id that was added to existing rows does not show their order. "
-	if name := columnThatShowsOrder(f); name != "" {
-		isPublished, point, caveats = quoted(name)+" < 'POINT'", "the "+quoted(name)+" of the oldest row that was not published", ""
+	isPublished, point := "(POINT)", "a condition that holds for no row that was waiting or FAILED"
+	for _, name := range []string{m.CreatedAt, m.Order()} {
+		if f.HasColumn(name) {
+			isPublished = quoted(name) + " < 'POINT'"
+			point = "the lowest " + quoted(name) + " of all rows that were waiting or FAILED. " +
+				"If that column was added to existing rows, the oldest row may not have the lowest value"
+			break
+		}
 	}
+	siblings := ""
 	if f.Relation.IsPartition {
-		caveats += "The other partitions of " + f.Relation.Root + " get the column too, and their fleets may be further behind: " +
+		siblings = "The other partitions of " + f.Relation.Root + " get the column too, and their fleets may be further behind: " +
 			"replace SIBLINGS with a condition that holds only for their published rows. "
 	}
 	found.Details = append([]string{problem.DetailMarkLost}, found.Details...)
 	found.Message += ". Relays have served this table, and without " + quoted(m.SentAt) + " they cannot tell which rows are published"
 	found.Advice = fmt.Sprintf("if the column has another name, correct mapping.columns.sentAt. Otherwise restore it with the SQL below, "+
-		"and then run schema apply for the rest. Replace POINT with %s, whether it was waiting or FAILED. %s"+
+		"and then run schema apply for the rest. Replace POINT with %s. %s"+
 		"Too early a point only repeats events, but too late a point loses them:\n    %s",
-		point, caveats, ddl.RestoreMark(f, isPublished, "(SIBLINGS)"))
+		point, siblings, ddl.RestoreMark(f, isPublished, "(SIBLINGS)"))
 	return found
-}
-
-// columnThatShowsOrder returns a column by which earlier rows have lower values, or "". An id that
-// was added after the migration does not qualify: PostgreSQL numbers existing rows by their places
-// in the table, where a later row can take the place that an earlier one has left.
-func columnThatShowsOrder(f facts.Facts) string {
-	switch m := f.Mapping; {
-	case f.HasColumn(m.CreatedAt):
-		return m.CreatedAt
-	case f.HasColumn(m.Order()) && !slices.Contains(f.Losses.NewerColumns, m.Order()):
-		return m.Order()
-	default:
-		return ""
-	}
 }
 
 // RepeatedSkip refuses to skip the existing rows after a migration has dropped the table that
