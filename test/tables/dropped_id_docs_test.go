@@ -1,7 +1,6 @@
 package tables
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 
@@ -52,7 +51,7 @@ func TestLostMarkIsRestoredUpToTheLowestWaitingValue(t *testing.T) {
 			said := u.refused(apply)
 			require.Contains(t, said, `Replace POINT with the lowest "`+column+`" of all rows that were waiting or FAILED.`)
 			point := database.Query[string](t, u.db, "SELECT min("+column+")::text FROM outbox WHERE payload IN ('older', 'newer')")
-			u.sql(strings.ReplaceAll(regexp.MustCompile(`BEGIN; .* COMMIT;`).FindString(said), "POINT", point))
+			u.sql(strings.ReplaceAll(restoreMarkSQL.FindString(said), "POINT", point))
 			u.run(apply)
 			u.run(drain)
 			require.Subset(t, u.records(), []string{"k older", "k newer"})

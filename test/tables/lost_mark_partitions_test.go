@@ -1,7 +1,6 @@
 package tables
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 
@@ -29,7 +28,7 @@ func TestRestoredMarkCoversSiblingPartitions(t *testing.T) {
 	serveBoth()
 	u.sql(dropMark + insert + "('west', 'waiting', '2021-01-01'), ('east', 'waiting', '2023-01-01')")
 
-	restore := regexp.MustCompile(`BEGIN; .* COMMIT;`).FindString(u.refused(apply + " --table east"))
+	restore := restoreMarkSQL.FindString(u.refused(apply + " --table east"))
 	require.NotEmpty(t, restore)
 	u.sql(strings.NewReplacer("POINT", "2023-01-01", "SIBLINGS", "key <> 'west' OR created_at < '2021-01-01'").Replace(restore))
 	serveBoth()

@@ -98,6 +98,9 @@ const (
 	addWaitingEvent  = "INSERT INTO outbox (payload) VALUES ('waiting');"
 )
 
+// restoreMarkSQL finds the SQL in the message about a dropped sentAt column.
+var restoreMarkSQL = regexp.MustCompile(`BEGIN; .* COMMIT;`)
+
 func testLostMarkIsRestoredByTheUser(u *user) {
 	type loss struct{ name, settings, flags, migration string }
 	for _, tc := range effort.EveryNth(4, []loss{
@@ -117,7 +120,7 @@ func testLostMarkIsRestoredByTheUser(u *user) {
 				said := u.refused(command)
 				assert.Contains(t, said, "Too early a point only repeats events", command)
 				assert.NotContains(t, said, "schema suggest", command)
-				restore = regexp.MustCompile(`BEGIN; .* COMMIT;`).FindString(said)
+				restore = restoreMarkSQL.FindString(said)
 				require.NotEmpty(t, restore, command)
 			}
 			const findWaitingRow = "SELECT ctid::text FROM outbox WHERE payload = 'waiting'"
