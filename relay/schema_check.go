@@ -15,13 +15,15 @@ import (
 )
 
 const (
-	schemaCheckEvery = 5 * time.Minute
-	// blockedCheckEvery replaces schemaCheckEvery while a problem with the table stops claims.
+	// blockedCheckEvery replaces schema.MonitorPeriod while a problem with the table stops claims.
 	blockedCheckEvery = 5 * time.Second
-	// standbyCheckEvery replaces schemaCheckEvery while a synchronous standby is missing, so that
-	// the warning clears soon after the standby is back.
-	standbyCheckEvery = 30 * time.Second
+	// urgentCheckEvery replaces schema.MonitorPeriod while one of urgentWarnings stands.
+	urgentCheckEvery = 30 * time.Second
 )
+
+// urgentWarnings should clear soon after their remedy, because someone is waiting to see it work.
+// RowsVanish is not among them, because it takes a whole period to judge.
+var urgentWarnings = []problem.Code{problem.StandbyMissing, problem.RowsWithoutLease, problem.RowsWithoutDueTime}
 
 // checkSchema runs the full schema check at the start, after a table change and periodically. A
 // blocking finding trips the database's circuit breaker, which checkDatabase resets when the
@@ -50,10 +52,10 @@ func untilNextCheck(findings []schema.Finding) time.Duration {
 	switch {
 	case schema.Blocks(findings) != nil:
 		return blockedCheckEvery
-	case slices.Contains(schema.Codes(findings, schema.Warning), problem.StandbyMissing):
-		return standbyCheckEvery
+	case slices.ContainsFunc(findings, func(f schema.Finding) bool { return slices.Contains(urgentWarnings, f.Code) }):
+		return urgentCheckEvery
 	}
-	return job.Jittered(schemaCheckEvery)
+	return job.Jittered(schema.MonitorPeriod)
 }
 
 // checkAndSignal returns the schema check that an altered table must pass before the next claim.

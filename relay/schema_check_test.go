@@ -24,12 +24,16 @@ func TestTableIsNotCreatedForAChangedPreset(t *testing.T) {
 	}
 }
 
-func TestWarningOfAMissingStandbyIsCheckedAgainSoon(t *testing.T) {
+func TestUrgentWarningsAreCheckedAgainSoon(t *testing.T) {
 	after := func(code problem.Code) time.Duration {
 		return untilNextCheck([]schema.Finding{{Code: code, Severity: schema.Warning}})
 	}
-	require.Less(t, after(problem.StandbyMissing), time.Minute)
-	require.Greater(t, after(problem.DefaultGrants), time.Minute)
+	for _, code := range []problem.Code{problem.StandbyMissing, problem.RowsWithoutLease, problem.RowsWithoutDueTime} {
+		require.Equal(t, 30*time.Second, after(code), code)
+	}
+	for _, code := range []problem.Code{problem.DefaultGrants, problem.RowsVanish} {
+		require.GreaterOrEqual(t, after(code), 270*time.Second, code)
+	}
 }
 
 func TestOpenChecker(t *testing.T) {

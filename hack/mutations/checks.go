@@ -38,8 +38,18 @@ var checkMutations = []mutation{
 	},
 	{
 		"counters that are compared across a rebuilt index",
-		overlay.Change{File: schemaCheck + "/check.go", Old: `last.StatisticsID != now.StatisticsID`, New: `false`},
+		overlay.Change{File: schemaCheck + "/vanishing_rows.go", Old: `next.counters.StatisticsID != current.counters.StatisticsID`, New: `false`},
 		test{schemaCheck, "TestMaintenanceIsNotTakenForDeletesOfTheApplication"},
+	},
+	{
+		"counters that a relay compares at every check",
+		overlay.Change{File: schemaCheck + "/vanishing_rows.go", Old: `MonitorPeriod * 9 / 10`, New: `0`},
+		test{schemaCheck, "TestRelayJudgesVanishingRowsOnceAPeriod"},
+	},
+	{
+		"rows that are said to vanish before their claims are counted",
+		overlay.Change{File: schemaCheck + "/vanishing_rows.go", Old: `lateClaimsDelay = 15 * time.Second`, New: `lateClaimsDelay = 0`},
+		test{schemaCheck, "TestClaimThatIsCountedLateIsNoVanishedRow"},
 	},
 	{
 		"a periodic check that searches the whole table",

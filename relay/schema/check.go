@@ -16,8 +16,12 @@ import (
 	"github.com/relayfleet/relayfleet/relay/schema/suggest"
 )
 
-// checkTimeout limits one run of all checks.
-const checkTimeout = 30 * time.Second
+const (
+	// MonitorPeriod is the usual time between a relay's calls of Monitor, before jitter.
+	MonitorPeriod = 5 * time.Minute
+	// checkTimeout limits one run of all checks.
+	checkTimeout = 30 * time.Second
+)
 
 // oldSnapshotAge is the age at which the check warns of a transaction snapshot. An old snapshot
 // keeps VACUUM from removing dead rows, so the table and its indexes grow.
@@ -39,43 +43,15 @@ type Checker struct {
 	mayPurge atomic.Bool
 	// latestOwnTables are the relayfleet_* tables that the latest check has found, or nil.
 	latestOwnTables atomic.Pointer[map[string]facts.OwnTable]
-	// latestCounters are the row counters of the latest full check, or nil.
-	latestCounters atomic.Pointer[reading]
-}
-
-// reading is a snapshot of the table's row counters, taken by one check.
-type reading struct {
-	facts.Counters
-	at time.Time
-	// restartedAt is when a check has last seen the statistics start anew, or zero.
-	restartedAt time.Time
-}
-
-// statisticsDelay is the longest time that a PostgreSQL session takes to report its statistics.
-const statisticsDelay = time.Minute
-
-// swapCounters stores this check's counters, and returns those of the previous check. It returns
-// nil shortly after the statistics have restarted: a rebuilt index has lost the count of earlier
-// claims, while the table still counts their deletes, so rows would seem to vanish unclaimed.
-func (c *Checker) swapCounters(counters facts.Counters) *facts.Counters {
-	now, last := reading{Counters: counters, at: time.Now()}, c.latestCounters.Load()
-	switch {
-	case last == nil:
-	case last.StatisticsID != now.StatisticsID:
-		now.restartedAt = now.at
-	default:
-		now.restartedAt = last.restartedAt
-	}
-	c.latestCounters.Store(&now)
-	if last == nil || last.at.Sub(now.restartedAt) < statisticsDelay {
-		return nil
-	}
-	return &last.Counters
+	// interval is the current interval of the rule for RowsVanish, or nil before the first full check.
+	interval atomic.Pointer[interval]
+	// claimsDelay is lateClaimsDelay, except in tests.
+	claimsDelay time.Duration
 }
 
 // New returns a checker without connecting.
 func New(db *postgres.DB, table outbox.Table, m outbox.Mapping, use Use) *Checker {
-	return &Checker{db: db, outbox: facts.Outbox{Table: table, Mapping: m, Use: use}}
+	return &Checker{db: db, outbox: facts.Outbox{Table: table, Mapping: m, Use: use}, claimsDelay: lateClaimsDelay}
 }
 
 // Check decides whether a relay may start to claim. It returns the first blocking finding, or a
@@ -104,7 +80,7 @@ func (c *Checker) Check(ctx context.Context) error {
 // Monitor runs all rules for a running relay. If it finds a blocking problem, Check also fails
 // until that problem is fixed.
 func (c *Checker) Monitor(ctx context.Context) (Report, error) {
-	found, err := c.run(ctx, facts.Caller{IsRelay: true}, c.checkAll)
+	found, err := c.runAll(ctx, facts.Caller{IsRelay: true})
 	if err == nil {
 		c.monitorBlocks.Store(Blocks(found.Findings) != nil)
 	}
@@ -117,7 +93,7 @@ func (c *Checker) MayPurge() bool { return c.mayPurge.Load() }
 
 // CheckAll runs all rules, and commits nothing. Findings are not errors.
 func (c *Checker) CheckAll(ctx context.Context) (Report, error) {
-	found, err := c.run(ctx, facts.Caller{}, c.checkAll)
+	found, err := c.runAll(ctx, facts.Caller{})
 	return found, checkError(err)
 }
 
@@ -269,9 +245,7 @@ func (c *Checker) checkTheRest(ctx context.Context, r *run) {
 		}
 		r.judge(rules.Cascades, rules.Subscriptions, rules.SecondJournal, rules.KeptRows, rules.AuditTable, rules.DestinationTable,
 			rules.Unlogged, rules.ChildTables, rules.ManyPartitions, rules.UpdateTriggers, rules.Retention)
-		if !r.hasEnded() {
-			r.ask(ctx, rules.VanishingRows(c.swapCounters(r.facts.Counters())))
-		}
+		r.ask(ctx, c.vanishingRows)
 		r.judge(rules.Autovacuum, rules.Truncation)
 	}
 	r.ask(ctx, rules.OldSnapshots(oldSnapshotAge))

@@ -10,9 +10,18 @@ func LowerSnapshotThreshold() (undo func()) {
 	return func() { oldSnapshotAge = usual }
 }
 
-// LetStatisticsArrive acts as if the latest restart of the statistics were long past.
-func (c *Checker) LetStatisticsArrive() {
-	latest := *c.latestCounters.Load()
-	latest.restartedAt = latest.restartedAt.Add(-statisticsDelay)
-	c.latestCounters.Store(&latest)
+// LetPeriodPass acts as if the current interval of RowsVanish had begun a whole period earlier.
+func (c *Checker) LetPeriodPass() {
+	earlier := *c.interval.Load()
+	earlier.began = earlier.began.Add(-MonitorPeriod)
+	if !earlier.restartedAt.IsZero() {
+		earlier.restartedAt = earlier.restartedAt.Add(-MonitorPeriod)
+	}
+	c.interval.Store(&earlier)
+}
+
+// WithoutClaimsDelay is for tests whose sessions report their statistics at once.
+func (c *Checker) WithoutClaimsDelay() *Checker {
+	c.claimsDelay = 0
+	return c
 }

@@ -21,6 +21,13 @@ func monitor(t *testing.T, checker *schema.Checker) schema.Report {
 	return report
 }
 
+// afterPeriod is monitor, a whole period after the previous reading of the row counters.
+func afterPeriod(t *testing.T, checker *schema.Checker) schema.Report {
+	t.Helper()
+	checker.LetPeriodPass()
+	return monitor(t, checker)
+}
+
 // vanish inserts and deletes three rows, and waits until the statistics have them.
 func vanish(t *testing.T, d database.Database) {
 	t.Helper()
@@ -38,7 +45,7 @@ func TestMaintenanceIsNotTakenForDeletesOfTheApplication(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := newQueue(t)
-			checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
+			checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard).WithoutClaimsDelay()
 			monitor(t, checker)
 			// This is what the statistics have of a relay that has published since an idle start.
 			database.Exec(t, d.Owner, threeEvents+`SET enable_seqscan = off; SET enable_bitmapscan = off;
@@ -47,14 +54,13 @@ func TestMaintenanceIsNotTakenForDeletesOfTheApplication(t *testing.T) {
 			require.NoError(t, err)
 			defer super.Close(t.Context())
 			database.Exec(t, super, maintenance)
-			require.Empty(t, monitor(t, checker).Findings)
+			require.Empty(t, afterPeriod(t, checker).Findings)
 
 			vanish(t, d)
-			require.Empty(t, monitor(t, checker).Findings, "sessions may report late what they did before the maintenance")
+			require.Empty(t, afterPeriod(t, checker).Findings, "sessions may report late what they did before the maintenance")
 
-			checker.LetStatisticsArrive()
 			vanish(t, d)
-			require.NotNil(t, find(monitor(t, checker), problem.RowsVanish), "an application that does delete its rows is still found")
+			require.NotNil(t, find(afterPeriod(t, checker), problem.RowsVanish), "an application that does delete its rows is still found")
 		})
 	}
 }

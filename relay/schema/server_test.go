@@ -207,7 +207,7 @@ func TestOldSnapshotNamesPreparedTransaction(t *testing.T) {
 func TestRowsDeletedBeforeClaimAreReported(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
-	checker := newChecker(d, d.Open(t))
+	checker := newChecker(d, d.Open(t)).WithoutClaimsDelay()
 	vanish := func() {
 		for range 20 {
 			database.Exec(t, d.Owner, "WITH i AS (INSERT INTO outbox (event_id) VALUES (gen_random_uuid()) RETURNING id) SELECT 1 FROM i")

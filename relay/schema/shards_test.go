@@ -141,7 +141,7 @@ func TestKeptRowsAreReportedAndMarked(t *testing.T) {
 func TestOnlyDeletesOfTheApplicationAreReportedByShard(t *testing.T) {
 	t.Parallel()
 	d := newQueue(t)
-	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
+	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard).WithoutClaimsDelay()
 	warningsAfter := func(deleted int) []problem.Code {
 		require.Eventually(t, func() bool {
 			database.Exec(t, d.Owner, "SELECT pg_stat_force_next_flush()")

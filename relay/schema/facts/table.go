@@ -123,6 +123,8 @@ func relationRead(f Facts) postgres.Read {
 // Counters are the table's cumulative statistics of rows.
 type Counters struct {
 	Inserted, Updated, Deleted int64
+	// Fetched is Queue.Fetched.
+	Fetched int64
 	// StatisticsID changes when the statistics of the table or an index restart. Counters are
 	// comparable only if it is equal.
 	StatisticsID string
@@ -136,6 +138,7 @@ func (f Facts) Counters() (sum Counters) {
 	for _, i := range f.Indexes {
 		sum.StatisticsID += i.StatisticsID
 	}
+	sum.Fetched = f.Queue.Fetched
 	return sum
 }
 
@@ -177,6 +180,9 @@ type Queue struct {
 	// NeverPublished says that no relay has sent an event of this table. Only claims by shard can
 	// tell.
 	NeverPublished bool
+	// Fetched counts the rows that were read through the index of claims by shard. It is their only
+	// trace in the statistics, because such a claim updates nothing.
+	Fetched int64
 	// WithoutLease, WithoutDueTime and StrayLeases count the rows whose status, lease and due time do
 	// not match, for claims in rows.
 	WithoutLease, WithoutDueTime, StrayLeases int64
@@ -205,8 +211,13 @@ func queueByShard(ctx context.Context, db *Session, f Facts) (Queue, error) {
 	// that was empty when it took it. So also check whether any row was ever fetched through the
 	// index that claims use, or one with the same predicate. A row that is deleted in the inserting
 	// transaction is never fetched.
-	wasFetched := slices.ContainsFunc(f.Indexes, func(i Index) bool { return i.Fetched > 0 && i.Predicate == f.Index(claims).Predicate })
-	return Queue{HasIndexes: true, NeverPublished: !f.Adoption.HasBatches && !wasFetched}, nil
+	var fetched int64
+	for _, i := range f.Indexes {
+		if i.Predicate == f.Index(claims).Predicate {
+			fetched += i.Fetched
+		}
+	}
+	return Queue{HasIndexes: true, NeverPublished: !f.Adoption.HasBatches && fetched == 0, Fetched: fetched}, nil
 }
 
 func queueInRows(ctx context.Context, db *Session, f Facts) (Queue, error) {

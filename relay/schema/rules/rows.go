@@ -107,18 +107,22 @@ func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fin
 }
 
 // VanishingRows detects an application written for change data capture, which inserts and deletes a
-// row in one transaction, so that relays never see it. last holds the table's row counters at the
-// previous check, or is nil if there are none to compare with.
-func VanishingRows(last *facts.Counters) Query {
+// row in one transaction, so that relays never see it. last holds the table's row counters at an
+// earlier check, and verdict what this rule returned then.
+func VanishingRows(last facts.Counters, verdict []Finding) Query {
 	return func(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 		relaysDelete := f.Use.Retention != nil && !f.Queue.NeverPublished
-		if last == nil || relaysDelete {
+		if relaysDelete || f.Filter() != "" { // The counters include the rows outside the filter.
 			return nil, nil
 		}
 		now := f.Counters()
-		inserted, updated, deleted := now.Inserted-last.Inserted, now.Updated-last.Updated, now.Deleted-last.Deleted
+		inserted, deleted := now.Inserted-last.Inserted, now.Deleted-last.Deleted
+		if inserted == 0 { // An application that writes nothing shows nothing new.
+			return verdict, nil
+		}
+		wasClaimed := now.Updated != last.Updated || now.Fetched != last.Fetched
 		deletesMatchInserts := deleted*10 >= inserted*9 && deleted*10 <= inserted*11 // More deletes are a purge of old rows.
-		rowsSeemToVanish := inserted > 0 && updated == 0 && deletesMatchInserts
+		rowsSeemToVanish := inserted > 0 && !wasClaimed && deletesMatchInserts
 		if !rowsSeemToVanish {
 			return nil, nil
 		}
@@ -131,7 +135,7 @@ func VanishingRows(last *facts.Counters) Query {
 		}
 		return []Finding{{
 			Code: problem.RowsVanish, Severity: Warning,
-			Message: fmt.Sprintf("since the last check %s %s inserted and %d deleted, none was ever claimed, and none waits: "+
+			Message: fmt.Sprintf("between two checks %s %s inserted and %d deleted, none was ever claimed, and none waits: "+
 				"the application deletes the rows that it inserts",
 				countRows(inserted, ""), verb, deleted),
 			Advice: "configure the application to keep its rows; outbox libraries for CDC delete them in the inserting transaction",

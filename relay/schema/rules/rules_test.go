@@ -445,18 +445,17 @@ var rowCases = []ruleCase{
 	},
 	{name: "eight rows of ten vanish", rule: vanishingRows, change: ofTenRows(0, 8)},
 	{name: "rows are updated before they vanish", rule: vanishingRows, change: ofTenRows(1, 10)},
-	{name: "rows vanish before the first check", rule: vanishingSince(nil), change: ofTenRows(0, 10)},
+	{name: "relays with earlier settings have read and deleted the rows", rule: vanishingRows, change: func(f *facts.Facts) {
+		ofTenRows(0, 10)(f)
+		f.Queue.Fetched = 10
+	}},
 	{name: "old rows are purged", rule: vanishingRows, change: ofTenRows(0, 12)},
 }
 
-var vanishingRows = vanishingSince(&facts.Counters{})
-
-// vanishingSince needs no database for claims in rows.
-func vanishingSince(last *facts.Counters) rules.Rule {
-	return func(f facts.Facts) []rules.Finding {
-		found, _ := rules.VanishingRows(last)(context.Background(), nil, f)
-		return found
-	}
+// vanishingRows needs no database for claims in rows.
+func vanishingRows(f facts.Facts) []rules.Finding {
+	found, _ := rules.VanishingRows(facts.Counters{}, nil)(context.Background(), nil, f)
+	return found
 }
 
 // ofTenRows describes an empty queue that has had ten inserts, and whose relays delete nothing.
