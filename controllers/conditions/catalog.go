@@ -250,6 +250,13 @@ var Catalog = []Condition{
 					"so new events may never be sent. Retention pauses if it could delete them.",
 				"Correct `spec.mapping`, or [confirm the change](../guides/tables.md#change-what-marks-a-row-as-published).",
 			},
+			{
+				ReasonRowsUnclaimable, "True",
+				"Warning: the application commits events that [no relay will claim](findings.md#rows-that-no-relay-will-claim), " +
+					"and the backlog does not count them. The message begins with the finding.",
+				"Correct the program that writes these rows, and [release those that are still in the table]" +
+					"(../operations/alerts.md#relayfleetrowsnobodytakes). For RowsVanish, run the schema check while the application writes.",
+			},
 			{ReasonNotReported, "Unknown", "No relay has checked the table yet.", "See [DatabaseReachable](#databasereachable)."},
 		}, reasonsOf(append(problem.Schema.Rows(), problem.Unknown))...),
 	},

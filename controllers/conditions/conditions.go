@@ -54,7 +54,7 @@ func IsWarning(c *metav1.Condition) bool {
 	return c != nil && c.Status == metav1.ConditionTrue &&
 		slices.Contains([]string{
 			ReasonRivalWaiting, ReasonDestinationUnprotected, ReasonTopicUnavailable, ReasonVersionNotPinned, ReasonNewConnectionsFail,
-			ReasonRelaysMissing, ReasonIndexesMissing, ReasonMarkUnconfirmed,
+			ReasonRelaysMissing, ReasonIndexesMissing, ReasonMarkUnconfirmed, ReasonRowsUnclaimable,
 			ReasonDatabaseCredentialsRefused, ReasonBrokerCredentialsRefused,
 			ReasonRegistryCredentialsRefused, ReasonCollectorCredentialsRefused,
 		}, c.Reason)

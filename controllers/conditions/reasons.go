@@ -49,6 +49,7 @@ var (
 	ReasonRolloutInProgress      = declare("RolloutInProgress")
 	ReasonRolloutPaused          = declare("RolloutPaused")
 	ReasonRolloutStuck           = declare("RolloutStuck")
+	ReasonRowsUnclaimable        = declare("RowsUnclaimable")
 	ReasonSampled                = declare("Sampled")
 	ReasonSequenceNotRising      = declare("SequenceNotRising")
 	ReasonSettingsInvalid        = declare("SettingsInvalid")

@@ -110,10 +110,13 @@ func Problems(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus
 	}
 	problems = withBlockedEvents(spec, status, problems)
 	// Among problems with the same state, Available and Publishing come last. They show that the
-	// fleet is not working, while the other conditions say why.
-	rank := map[string]int{v1alpha1.ConditionAvailable: 1, v1alpha1.ConditionPublishing: 1}
+	// fleet is not working, while the other conditions say why. Only RowsUnclaimable follows them,
+	// so that it never hides the reason of another warning from the scripts that match it.
+	typeRank := map[string]int{v1alpha1.ConditionAvailable: 1, v1alpha1.ConditionPublishing: 1}
+	reasonRank := map[string]int{ReasonRowsUnclaimable: 2}
+	rank := func(p Problem) int { return typeRank[p.Type] + reasonRank[p.Reason] }
 	slices.SortStableFunc(problems, func(a, b Problem) int {
-		return cmp.Or(a.State.Compare(b.State), cmp.Compare(rank[a.Type], rank[b.Type]))
+		return cmp.Or(a.State.Compare(b.State), cmp.Compare(rank(a), rank(b)))
 	})
 	seen := map[string]bool{}
 	return slices.DeleteFunc(problems, func(p Problem) bool {

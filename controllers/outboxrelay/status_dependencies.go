@@ -171,13 +171,16 @@ func (s *relayScope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {
 	findings := s.observation.Findings()
 	switch lack := s.missingIndexes(); {
 	case slices.Contains(findings, problem.MarkChanged):
-		reason = conditions.ReasonMarkUnconfirmed
+		reason, message = conditions.ReasonMarkUnconfirmed, message+remedies.WarningsNote(findings)
 	case lack != "":
-		reason, message = conditions.ReasonIndexesMissing, message+", but "+lack
+		reason, message = conditions.ReasonIndexesMissing, message+", but "+lack+remedies.WarningsNote(findings)
+	case slices.ContainsFunc(findings, problem.Code.IsAboutUnclaimableRows):
+		reason, message = conditions.ReasonRowsUnclaimable, remedies.UnclaimableRows(findings)
+	default:
+		message += remedies.WarningsNote(findings)
 	}
-	message += remedies.WarningsNote(findings)
 	if pod := s.observation.CurrentPod; reason != conditions.ReasonValid && pod != "" {
-		message += ": " + resources.ExecCommand(s.relay.Namespace, pod, "schema check")
+		message += ": " + resources.ExecCommand(s.relay.Namespace, pod, remedies.CheckCommand(findings))
 	}
 	s.setHealth(status, v1alpha1.ConditionSchemaValid, s.schemaHealthWithAdvice(), problem.Schema, reason, message)
 }

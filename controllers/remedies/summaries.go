@@ -18,6 +18,35 @@ const maxWarnings = 4
 // WarningsNote returns the schema check's warnings as a suffix for a message, or "" if there are
 // none.
 func WarningsNote(codes []problem.Code) string {
+	if len(codes) == 0 {
+		return ""
+	}
+	note := "; warnings: " + warningList(codes)
+	if len(codes) == 1 && codes[0] == problem.KeySubjectUnused { // The schema check does not query the registry, so it has no fix.
+		return note
+	}
+	return note + checkAdvice(codes)
+}
+
+// UnclaimableRows returns a message that begins with the warnings of rows that no relay will claim,
+// of which codes has at least one. The other warnings follow.
+func UnclaimableRows(codes []problem.Code) string {
+	var unclaimable, others []problem.Code
+	for _, code := range codes {
+		if code.IsAboutUnclaimableRows() {
+			unclaimable = append(unclaimable, code)
+		} else {
+			others = append(others, code)
+		}
+	}
+	message := warningList(unclaimable)
+	if len(others) > 0 {
+		message += "; the table has other warnings too: " + warningList(others)
+	}
+	return message + checkAdvice(codes)
+}
+
+func warningList(codes []problem.Code) string {
 	var parts []string
 	for _, code := range codes[:min(len(codes), maxWarnings)] {
 		row, _ := code.Warning()
@@ -26,14 +55,24 @@ func WarningsNote(codes []problem.Code) string {
 	if more := len(codes) - len(parts); more > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", more))
 	}
-	if len(parts) == 0 {
-		return ""
+	return strings.Join(parts, ", ")
+}
+
+// CheckCommand returns the arguments of relayfleet that find these warnings. A single check cannot
+// find RowsVanish, which compares two.
+func CheckCommand(codes []problem.Code) string {
+	if slices.Contains(codes, problem.RowsVanish) {
+		return "schema check --watch 1m"
 	}
-	note := "; warnings: " + strings.Join(parts, ", ")
-	if len(codes) == 1 && codes[0] == problem.KeySubjectUnused { // The schema check does not query the registry, so it has no fix.
-		return note
+	return "schema check"
+}
+
+func checkAdvice(codes []problem.Code) string {
+	advice := "; relayfleet " + CheckCommand(codes) + " prints the fix"
+	if slices.Contains(codes, problem.RowsVanish) {
+		advice += " if you run it while the application writes"
 	}
-	return note + "; relayfleet schema check prints the fix"
+	return advice
 }
 
 var topicCauses = map[problem.Code]string{

@@ -2,8 +2,13 @@ package main
 
 import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
 
-// statusMutations are the defects of telling a relay that starts from one that has a problem.
+// statusMutations are the defects of telling a healthy fleet from one that has a problem.
 var statusMutations = []mutation{
+	{
+		"a state that overlooks a critical finding",
+		overlay.Change{File: "relay/problem/warnings.go", Old: ` || c == RowsVanish`},
+		test{"controllers/outboxrelay", "TestCriticalFindingsOfTheAlertMakeTheStateWarning"},
+	},
 	{
 		"a relay that may take for ever for its first sample",
 		overlay.Change{File: "controllers/backlog/observation.go", Old: `)*time.Second < startUpTime`, New: `)*time.Second >= 0`},

@@ -156,7 +156,7 @@ var (
 		Dependency: Schema, Severity: Warning,
 		Message: "some waiting rows have no due time, or a zero timestamp as their publication time, so no relay picks them up",
 		Meaning: "Some of the newest 100 rows have a zero timestamp, such as the year 1, in `sent_at`, " +
-			"so relays treat them as published. A table with a `partitionKey` is not checked.",
+			"so relays treat them as published. Newer rows can [hide them](findings.md#rows-that-no-relay-will-claim).",
 		InRows: "Some waiting rows have a NULL due time, so they are never claimed. " +
 			"Run the UPDATE that the finding prints, and make `next_attempt_at` NOT NULL.",
 	})
@@ -165,7 +165,7 @@ var (
 		Message: "rows are deleted before a relay can claim them",
 		Meaning: "Rows are deleted before a relay can claim them, " +
 			"typically by a CDC outbox library that inserts and deletes in one transaction. " +
-			"It takes two checks to [detect this](findings.md#limits-of-the-checks).",
+			"It takes two checks to [detect this](findings.md#rows-that-no-relay-will-claim), so `schema check` needs `--watch`.",
 	})
 	IndexMissing = define("IndexMissing", Row{
 		Dependency: Schema, Severity: Warning,
@@ -316,6 +316,12 @@ var VacuumTruncates = define("VacuumTruncates", Row{
 // IsAboutNeededIndex says whether the code is a warning that relays lack one of their indexes.
 func (c Code) IsAboutNeededIndex() bool {
 	return c == IndexMissing || c == IndexInvalid || c == IndexDifferent
+}
+
+// IsAboutUnclaimableRows says whether the code is a warning of committed events that no relay will
+// ever claim.
+func (c Code) IsAboutUnclaimableRows() bool {
+	return c == RowsWithoutLease || c == RowsWithoutDueTime || c == RowsVanish
 }
 
 // IndexOutdated is no warning, because relays with the previous settings may still need the index.

@@ -88,7 +88,7 @@ func TestGitOps(t *testing.T) {
 	for _, name := range gitOpsTools {
 		s := newShop(t, name, load.NewQueueTables)
 		require.NoError(t, testStack.Kubectl.Apply(t.Context(), fmt.Sprintf(databaseSecret, name, s.database.PodURL, s.database.CA)))
-		createQueue(t, s.pool, name)
+		createOutbox(t, s.pool, "Queue", name)
 	}
 	g.storedFleetsMoveToV1beta1()
 	g.wrongTableFailsAndIsCorrected()

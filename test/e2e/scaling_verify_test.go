@@ -59,7 +59,7 @@ func startScaledFleet(t *testing.T, name, broker, moreSpec string) *scaledFleet 
 	t.Helper()
 	kubectlOutput(t, "delete", "namespace", name, "--ignore-not-found")
 	f := &scaledFleet{shop: newShop(t, name, load.NewQueueTables), t: t, started: time.Now()}
-	createQueue(t, f.pool, name)
+	createOutbox(t, f.pool, "Queue", name)
 	require.NoError(t, testStack.Kubectl.Apply(t.Context(), fmt.Sprintf(databaseSecret+fleetWithDefaults, name, f.database.PodURL, f.database.CA, broker)+moreSpec))
 	t.Cleanup(func() {
 		_, _ = testStack.Kubectl.Run(context.WithoutCancel(t.Context()), "delete", "namespace", name)

@@ -38,7 +38,7 @@ metadata: {name: %[2]s, namespace: %[1]s}
 spec:
   table: public.outbox
   topic: %[2]s.events
-  mapping: {preset: Queue}
+  mapping: {preset: %[6]s}
   batchSize: 50
   database:
     uriFrom: {secretKeyRef: {name: %[2]s-db, key: uri}}
@@ -69,17 +69,22 @@ type exampleFleet struct {
 
 func startExampleFleet(t *testing.T, namespace, name string) *exampleFleet {
 	t.Helper()
+	return startFleetOfPreset(t, namespace, name, "Queue")
+}
+
+func startFleetOfPreset(t *testing.T, namespace, name, preset string) *exampleFleet {
+	t.Helper()
 	database, err := testStack.FreshDatabase(t.Context(), name)
 	require.NoError(t, err)
 	f := &exampleFleet{namespace: namespace, name: name}
 	f.pool, err = pgxpool.New(t.Context(), database.URL)
 	require.NoError(t, err)
 	t.Cleanup(f.pool.Close)
-	createQueue(t, f.pool, name)
+	createOutbox(t, f.pool, preset, name)
 	_ = testStack.Admin().DeleteTopic(t.Context(), name+".events") // It may be there from an earlier run.
 	require.NoError(t, testStack.Admin().CreateTopic(t.Context(), admin.Topic{Name: name + ".events", Partitions: 3, Replicas: 1}))
 	require.NoError(t, testStack.Kubectl.Apply(t.Context(),
-		fmt.Sprintf(exampleManifests, namespace, name, database.PodURL, database.CA, strings.Join(testStack.PodBrokers, ", "))))
+		fmt.Sprintf(exampleManifests, namespace, name, database.PodURL, database.CA, strings.Join(testStack.PodBrokers, ", "), preset)))
 
 	var writing sync.WaitGroup
 	writing.Go(func() { f.write(t.Context(), t) })
@@ -87,9 +92,9 @@ func startExampleFleet(t *testing.T, namespace, name string) *exampleFleet {
 	return f
 }
 
-func createQueue(t *testing.T, pool *pgxpool.Pool, role string) {
+func createOutbox(t *testing.T, pool *pgxpool.Pool, preset, role string) {
 	t.Helper()
-	ddl, err := tablesql.Print("Queue", outbox.Table{Schema: "public", Name: "outbox"}, role, schema.Use{})
+	ddl, err := tablesql.Print(preset, outbox.Table{Schema: "public", Name: "outbox"}, role, schema.Use{})
 	require.NoError(t, err)
 	_, err = pool.Exec(t.Context(), ddl)
 	require.NoError(t, err)

@@ -20,6 +20,7 @@ func TestTroubleshootingQueryCountsRowsByState(t *testing.T) {
 	s.sql("INSERT INTO outbox (key, topic) SELECT 'order-7', 'no such topic' FROM generate_series(1, 3)")
 	_, _, _ = s.try(drainOnce)
 	s.commit(1, 2)
+	s.sql("INSERT INTO outbox (sent_at) SELECT '0001-01-01 00:00+00' FROM generate_series(1, 4)")
 
 	type stateCount struct {
 		State string
@@ -29,5 +30,5 @@ func TestTroubleshootingQueryCountsRowsByState(t *testing.T) {
 	require.NoError(t, err)
 	counts, err := pgx.CollectRows(rows, pgx.RowToStructByPos[stateCount])
 	require.NoError(t, err)
-	require.Equal(t, []stateCount{{"blocked", 3}, {"waiting", 2}, {"FAILED", 1}}, counts)
+	require.Equal(t, []stateCount{{"zero time", 4}, {"blocked", 3}, {"waiting", 2}, {"FAILED", 1}}, counts)
 }

@@ -6,7 +6,7 @@ local badWhenTrue = { BacklogOverLimit = true, FailedEvents = true }
 -- These reasons are a warning although their condition is True.
 local warnings = {
   RivalWaiting = true, DestinationUnprotected = true, TopicUnavailable = true, VersionNotPinned = true, NewConnectionsFail = true,
-  RelaysMissing = true, IndexesMissing = true, MarkUnconfirmed = true,
+  RelaysMissing = true, IndexesMissing = true, MarkUnconfirmed = true, RowsUnclaimable = true,
   DatabaseCredentialsRefused = true, BrokerCredentialsRefused = true, RegistryCredentialsRefused = true, CollectorCredentialsRefused = true,
 }
 local ignored = { Ready = true, Reconciling = true, Stalled = true, ScalingLimited = true }
