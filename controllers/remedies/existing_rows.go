@@ -21,11 +21,11 @@ func existingRows(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	publish := "Publish sends every row that mapping.columns.sentAt does not mark, " + afterPublishing(spec)
 	choice := copyFirst + ", then set spec.provision.table.existingRows: " +
 		publish + "; Skip sends none, not even waiting events"
-	if slices.Contains(details, problem.DetailServed) {
+	switch table := spec.Provision.Table; {
+	case slices.Contains(details, problem.DetailServed): // Skipping would lose the waiting events.
 		choice = "if it has never kept a published or skipped row, leave spec.mapping alone and set spec.provision.table.existingRows: " +
 			publish + "; otherwise suspend the fleet, and restore the mark of those rows"
-	}
-	if table := spec.Provision.Table; table != nil && table.ExistingRows == "Skip" {
+	case table != nil && table.ExistingRows == "Skip":
 		choice = "Skip is not applied a second time, so run relayfleet schema apply --existing-rows skip, " +
 			"which skips waiting events too, or change spec.provision.table.existingRows: " + publish
 	}

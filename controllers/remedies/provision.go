@@ -47,7 +47,8 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 		return failed(problem.Misconfigured, "the fleet's Kafka user is not allowed to create "+TopicName(spec)+": grant Create on it")
 	case f.Step == report.StepTopic:
 		return failed(problem.Misconfigured, "the broker refuses to create "+TopicName(spec)+
-			": check that spec.provision.topic asks for no more replicas than there are brokers"+seeJobLog)
+			", and the Job's log has its reason: spec.provision.topic must fit the broker's policy, which may limit partitions and "+
+			"replicas, and ask for no more replicas than there are brokers")
 	case f.Step == report.StepBroker && problem.Broker.Has(f.Code):
 		return asForRelays(problem.Broker)
 	case f.Step == report.StepTable && f.Code == problem.StatusUnmapped:
