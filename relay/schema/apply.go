@@ -181,15 +181,7 @@ func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string
 		return nil, err
 	}
 	if isDecided {
-		if choice != "" { // A flag that stays in a script must not skip a backlog.
-			p.note("--existing-rows has no effect: relays already serve the table, or the choice has been made")
-		}
-		// Indexes that were made for other rows suggest that the filter has changed, so tell the
-		// user again which rows relays will publish.
-		if slices.ContainsFunc(p.findings, func(found Finding) bool { return found.Code == problem.IndexDifferent }) {
-			return nil, p.noteRows(ctx, "")
-		}
-		return nil, nil
+		return nil, p.noteDecidedRows(ctx)
 	}
 	if choice == "" && f.IsOfEarlierVersion() {
 		return nil, nil
@@ -227,6 +219,27 @@ func (p *planner) areRowsDecided(ctx context.Context) (bool, error) {
 	}
 	hasHistory, err := rules.HasHistory(ctx, p.db, p.facts)
 	return !hasHistory, err
+}
+
+// noteDecidedRows tells the user what becomes of rows about which the decision has been made.
+func (p *planner) noteDecidedRows(ctx context.Context) error {
+	choice := p.changes.ExistingRows
+	// After a migration has dropped sentAt, the Job adds that column only if it is given a choice.
+	// Relays then publish every row.
+	restoresMark := choice != "" && p.facts.IsPlanned(p.facts.Mapping.SentAt)
+	switch {
+	case restoresMark && choice == SkipRows:
+		p.note("--existing-rows skip marks no row: the table has been prepared for relays before, so its rows may be waiting events")
+	case !restoresMark && choice != "": // A flag that stays in a script must not skip a backlog.
+		p.note("--existing-rows has no effect: relays already serve the table, or the choice has been made")
+	}
+	// Indexes that were made for other rows suggest that the filter has changed, so tell the user
+	// again which rows relays will publish.
+	hasOtherIndexes := slices.ContainsFunc(p.findings, func(found Finding) bool { return found.Code == problem.IndexDifferent })
+	if restoresMark || hasOtherIndexes {
+		return p.noteRows(ctx, "")
+	}
+	return nil
 }
 
 func (p *planner) noteRows(ctx context.Context, choice string) error {

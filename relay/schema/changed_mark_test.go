@@ -190,7 +190,20 @@ func TestMarkThatRelaysCannotWriteGetsNoSQL(t *testing.T) {
 	report := requireRefusal(t, d, byShard)
 	require.Equal(t, []problem.Code{problem.MarkChanged, problem.ColumnsUnwritable}, schema.Codes(report.Findings, schema.Blocking))
 	require.Empty(t, report.Findings[0].Statements)
+	require.ErrorContains(t, report.Refusal(), "once this is fixed: "+report.Findings[1].Message)
 	requireCode(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard).Check(t.Context()), problem.MarkChanged)
+}
+
+// The Job logs the refusal, and no other finding.
+func TestRefusalOfANewStatusNamesTheConstraintThatForbidsIt(t *testing.T) {
+	t.Parallel()
+	d := newServed(t, settings.PresetRelayfleet.Mapping(), schema.Use{},
+		"status text NOT NULL CONSTRAINT known CHECK (status IN ('READY', 'INPROGRESS', 'SENT', 'FAILED'))")
+	d.Mapping.Ready = "NEW"
+	_, report := apply(t, ownerChecker(t, d, schema.Use{}), false, "")
+	requireCode(t, report.Refusal(), problem.MarkChanged)
+	require.ErrorContains(t, report.Refusal(), `once this is fixed: the constraint "known" of column "status" refuses NEW`)
+	require.Empty(t, report.ChangedMark().Statements)
 }
 
 func TestIndexesOfAnOldPollerAreNoEvidence(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema/ddl"
@@ -37,12 +38,12 @@ func ChangedMark(ctx context.Context, db *facts.Session, f facts.Facts) (_ []Fin
 	found := Finding{
 		Code: problem.MarkChanged, Severity: Blocking, Details: details,
 		Message: "the settings change what marks a row as published" + problem.MarkChange(details),
-		Advice:  "correct the mapping. To change the mark on purpose, fix the other findings first, and schema check prints the SQL",
 	}
 	if resends {
 		found.Message += ", so relays could publish rows again"
 	}
-	if isWritable, err := canWriteMark(ctx, db, f); !isWritable || err != nil {
+	if obstacle, err := obstacleToMark(ctx, db, f); obstacle != "" || err != nil {
+		found.Advice = "correct the mapping. To change the mark on purpose, run schema check for the SQL once this is fixed: " + obstacle
 		return []Finding{found}, err
 	}
 	if f.Caller.IsRelay {
@@ -85,17 +86,27 @@ func earlierMarks(f facts.Facts) (marks []facts.Mark) {
 
 func canReadMark(f facts.Facts) bool { return f.AllUsable() && len(f.InvalidStatuses) == 0 }
 
-// canWriteMark says whether relays could use the new mark. Otherwise the user would confirm a mark
-// such as created_at, and the way back would carry it over to every waiting row.
-func canWriteMark(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
+// obstacleToMark says why relays could not use the new mark, or returns "". Without this check, the
+// user would confirm a mark such as created_at, and the way back would carry it over to every
+// waiting row. The advice repeats the obstacle, because the Job logs only the first finding.
+func obstacleToMark(ctx context.Context, db *facts.Session, f facts.Facts) (obstacle string, err error) {
+	var found []Finding
 	switch {
-	case !canReadMark(f), len(inputCandidates(f)) > 0: // The SQL adds the missing columns.
-		return false, nil
+	case !f.AllUsable(), len(inputCandidates(f)) > 0: // The SQL adds the other missing columns.
+		return "the mapping does not fit the table's columns, which schema check lists", nil
+	case len(f.InvalidStatuses) > 0:
+		found = StatusType(f)
 	case f.Mapping.ByShard():
-		return len(StateColumns(f)) == 0, nil
+		found = StateColumns(f)
+	default:
+		found, err = StatusConstraints(ctx, db, f)
+		found = append(ClaimColumns(f), found...)
 	}
-	refusals, err := StatusConstraints(ctx, db, f)
-	return len(ClaimColumns(f)) == 0 && !slices.ContainsFunc(refusals, Finding.NeedsUser), err
+	var messages []string
+	for _, other := range found {
+		messages = append(messages, other.Message)
+	}
+	return strings.Join(messages, "; "), err
 }
 
 // hasIndexOfOwnMark also counts an index that the user has made under another name.
