@@ -32,6 +32,11 @@ var markMutations = []mutation{
 		test{"relay/schema", "TestCheckThatAdmitsClaimsPausesThePurgeOfADoubtfulMark"},
 	},
 	{
+		"marks: a purge that does not ask the schema check",
+		overlay.Change{File: "relay/schema_check.go", Old: `!r.checker.MayPurge()`, New: `false`},
+		test{"relay", "TestPurgeWaitsForTheSchemaCheck"},
+	},
+	{
 		"marks: SQL that carries no FAILED row over",
 		overlay.Change{File: "relay/schema/ddl/change_mark.go", Old: `FailedAt, wasFailed)`, New: `FailedAt, wasFailed+" AND false")`},
 		test{"relay/schema", "TestEveryRowKeepsItsStateThroughChangesOfTheMark"},

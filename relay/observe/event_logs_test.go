@@ -73,7 +73,7 @@ func TestFailedAndRetriedEventsAreNamedWithoutTheirContent(t *testing.T) {
 	require.Contains(t, text.String(), `ERROR msg="event marked FAILED" id=2 eventID=event-2 topic=orders attempt=2 cause="too large"`+"\n")
 	require.Contains(t, text.String(), `WARN msg="event will be retried" id=3 eventID=event-3 topic=orders attempt=2 cause="no topic" delay=5s`+"\n")
 	require.Contains(t, text.String(), `"suspected poison event is sent alone" id=4 eventID=event-4 topic=orders attempt=2`+"\n")
-	require.NotRegexp(t, "private|event-1|left out", text.String())
+	require.NotRegexp(t, "private|event-1|lines omitted", text.String())
 }
 
 func TestEventOfALostClaimIsNotCalledFailed(t *testing.T) {
