@@ -43,7 +43,7 @@ var wakeUpMutations = []mutation{
 	},
 	{
 		"silent writers that are forgotten at once",
-		overlay.Change{File: "relay/pipeline/waiter.go", Old: ` && w.missing.count == 0`},
+		overlay.Change{File: "relay/pipeline/waiter.go", Old: ` && !w.missing.hasFoundRows`},
 		test{"relay/pipeline", "TestRelayThatTakesShardsPollsAndBlamesNoTrigger"},
 	},
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/event"
 )
 
 // Two rows are silent, as after the death of the wake lock's holder. The third has a notification,
@@ -41,4 +43,55 @@ func TestPollThatOutrunsANotificationCausesNoWarning(t *testing.T) {
 		stop()
 		require.Zero(t, warnings)
 	})
+}
+
+// Polls find one row a second, and nothing announces them. The last notification, if there is one,
+// arrives 10 s after the relay's start.
+func TestOnlyRowsInsertedWithoutANotificationBlameTheTrigger(t *testing.T) {
+	const s = time.Second
+	// ageAt returns the age of the row that is found so long after the relay's start.
+	type ageAt func(now time.Duration) time.Duration
+	insertedAt := func(at time.Duration) ageAt { return func(now time.Duration) time.Duration { return now - at } }
+	aged := func(age time.Duration) ageAt { return func(time.Duration) time.Duration { return age } }
+	for name, tc := range map[string]struct {
+		age                       ageAt
+		notifies, draws, isBlamed bool
+		listensFrom               time.Duration
+	}{
+		"scheduled before the notification":    {age: insertedAt(9 * s), notifies: true},
+		"scheduled by a clock that is ahead":   {age: insertedAt(10*s + s/2), notifies: true},
+		"scheduled before the relay listened":  {age: insertedAt(5 * s), listensFrom: 8 * s},
+		"backlog from before the start":        {age: insertedAt(-time.Minute)},
+		"scheduled, without a creation time":   {age: aged(0), notifies: true},
+		"trigger has stopped":                  {age: aged(s / 10), notifies: true, isBlamed: true},
+		"long transactions":                    {age: aged(5 * s), notifies: true, isBlamed: true},
+		"no trigger, without a creation time":  {age: aged(0), isBlamed: true},
+		"new numbers, without a creation time": {age: aged(0), notifies: true, draws: true, isBlamed: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c, start, isBlamed := newFixture(0).config(), time.Now(), false
+				c.Listening = func() bool { return time.Since(start) >= tc.listensFrom }
+				on(&c, func(n NotifyTriggerChanged) { isBlamed = !n.Working })
+				w := &waiter{Pipeline: New(c)}
+				for range 10 {
+					w.claimed(event.Batch{}, false)
+					time.Sleep(s)
+				}
+				if tc.notifies {
+					w.notified()
+				}
+				for number := range int64(12) {
+					time.Sleep(s)
+					b := event.Batch{AgedAt: time.Now(), Events: []event.Event{{Attempts: 1, Age: tc.age(time.Since(start))}}}
+					if tc.draws {
+						b.LastDrawn = &number
+					}
+					w.claimed(b, false)
+					require.False(t, w.isNotified(), "the relay polls for the next row")
+				}
+				require.Equal(t, tc.isBlamed, isBlamed)
+			})
+		})
+	}
 }

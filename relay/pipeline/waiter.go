@@ -119,10 +119,11 @@ func (w *waiter) claimed(b event.Batch, wasAnnounced bool) {
 
 	// This claim may have outrun the notification of its rows, so it does not count for a warning yet.
 	w.warnOfMissingNotifications()
-	isNew := func(e event.Event) bool { return e.Attempts <= 1 }
-	hasUnannouncedRows := !wasAnnounced && b.Reclaimed == 0 && slices.ContainsFunc(b.Events, isNew)
-	if hasUnannouncedRows && w.isListening() && time.Now().After(w.mode.polling().pollUntil) {
-		w.missing.add(time.Now())
+	if !w.isListening() || w.missing.silentSince.IsZero() {
+		w.missing.silentSince = time.Now()
+	}
+	if !wasAnnounced && b.Reclaimed == 0 && w.isListening() && time.Now().After(w.mode.polling().pollUntil) {
+		w.missing.add(b, hasDrawn)
 	}
 }
 
@@ -130,32 +131,55 @@ func (w *waiter) isListening() bool { return w.config.Listening != nil && w.conf
 
 // isNotified says whether the relay relies on notifications. After it has found rows without one,
 // it does not until the next one arrives.
-func (w *waiter) isNotified() bool { return w.isListening() && w.missing.count == 0 }
+func (w *waiter) isNotified() bool { return w.isListening() && !w.missing.hasFoundRows }
 
 const (
 	// The relay warns after maxMissedNotifies claims in a row have found new rows without a
-	// notification, over at least minMissingFor. Less can be harmless: a scheduled row becomes due
-	// without a notification, and none is sent for a moment after the wake lock's holder has died.
+	// notification, over at least minMissingFor. Less can be harmless, because none is sent for a
+	// moment after the wake lock's holder has died.
 	maxMissedNotifies, minMissingFor = 3, 2 * event.WakeLockEvery
 	// reportMissingEvery is the shortest time between two warnings. If some writers notify and others
 	// do not, the relay would otherwise warn again and again.
 	reportMissingEvery = 5 * time.Minute
+	// creationTimeMargin allows for a creation time that is rounded up, or that comes from the
+	// application's clock. Such a row seems to be newer than its own notification.
+	creationTimeMargin = time.Second
 )
 
-// missingNotifications describes the claims since the last notification that have found new rows.
+// missingNotifications describes the claims since the last notification that have found rows. Any
+// such row makes the relay poll, but only one that was inserted in that time speaks against the
+// trigger. An older row may have been scheduled, or left over from a backlog.
 type missingNotifications struct {
+	// silentSince is when the last notification arrived or, if that is later, when the relay began to
+	// listen.
+	silentSince     time.Time
+	wasEverNotified bool
+	hasFoundRows    bool
+	// count, first and last describe the claims that have found newly inserted rows.
 	count       int
 	first, last time.Time
 	isReported  bool
 	reportedAt  time.Time
 }
 
-func (m *missingNotifications) add(now time.Time) {
+// add notes a claim that nothing has announced. hasDrawn says that the table's sequence has moved.
+func (m *missingNotifications) add(b event.Batch, hasDrawn bool) {
+	isFirstAttempt := func(e event.Event) bool { return e.Attempts <= 1 }
+	isNew := func(e event.Event) bool {
+		if e.Age == 0 { // Without a creation time, only the sequence or a trigger that never fires is evidence.
+			return hasDrawn || !m.wasEverNotified
+		}
+		return e.Age+creationTimeMargin < b.AgedAt.Sub(m.silentSince)
+	}
+	m.hasFoundRows = m.hasFoundRows || slices.ContainsFunc(b.Events, isFirstAttempt)
+	if !slices.ContainsFunc(b.Events, func(e event.Event) bool { return isFirstAttempt(e) && isNew(e) }) {
+		return
+	}
+	m.last = time.Now()
 	if m.count == 0 {
-		m.first = now
+		m.first = m.last
 	}
 	m.count++
-	m.last = now
 }
 
 func (w *waiter) warnOfMissingNotifications() {
@@ -172,5 +196,5 @@ func (w *waiter) notified() {
 	if w.missing.isReported {
 		w.observe(NotifyTriggerChanged{Working: true})
 	}
-	w.missing.count, w.missing.isReported = 0, false
+	w.missing = missingNotifications{silentSince: time.Now(), wasEverNotified: true, reportedAt: w.missing.reportedAt}
 }
