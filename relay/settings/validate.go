@@ -106,8 +106,12 @@ func (p *problems) servers(path string, servers []string) {
 	p.check(len(servers) > 0, path, "is required: at least one host:port")
 	p.check(len(servers) <= 20, path, "must have at most 20 entries")
 	for i, address := range servers {
+		advice := ""
+		if strings.Contains(address, ",") {
+			advice = ": write one broker in each item of the list"
+		}
 		p.check(len(address) <= maxServer && server.MatchString(address), fmt.Sprintf("%s[%d]", path, i),
-			"must be host:port, not %q", address)
+			"must be host:port, not %q%s", address, advice)
 	}
 }
 

@@ -83,6 +83,7 @@ func TestContradictionsAreRefusedByTheirKey(t *testing.T) {
 		strings.Replace(minimal, "kafka:9092", "kafka:+9092", 1):                                "kafka.bootstrapServers[0]: must be host:port",
 		strings.Replace(minimal, "kafka:9092", "a b:9092", 1):                                   "kafka.bootstrapServers[0]: must be host:port",
 		strings.Replace(minimal, "kafka:9092", "kafka:09092", 1):                                "kafka.bootstrapServers[0]: must be host:port",
+		strings.Replace(minimal, "kafka:9092", "a:1,b:1", 1):                                    `not "a:1,b:1": write one broker in each item`,
 		minimal + "wakeUp: {mode: Notify}":                                                      "wakeUp.channel: is required",
 		minimal + "wakeUp: {channel: c}":                                                        "wakeUp.channel: is only for",
 		withDatabase("pooling: Transaction") + "wakeUp: {mode: Notify, channel: c}":             "wakeUp.mode: Notify contradicts",

@@ -7,7 +7,7 @@ package v1alpha1
 //
 // Kafka configures the Kafka connection.
 type KafkaApplyConfiguration struct {
-	// bootstrapServers lists the brokers used to discover the cluster, as host:port.
+	// bootstrapServers lists the brokers used to discover the cluster, one host:port in each item.
 	BootstrapServers []string `json:"bootstrapServers,omitempty"`
 	// tls enables TLS to the brokers. Set it to {} for VerifyFull with the image's CA bundle.
 	// Default: no encryption.
