@@ -1,6 +1,7 @@
 package publish_test
 
 import (
+	"net"
 	"testing"
 
 	"github.com/IBM/sarama"
@@ -33,6 +34,20 @@ func TestBrokerThatAdvertisesNoRecordBatchesIsAnError(t *testing.T) {
 		require.ErrorIs(t, err, sarama.ErrUnsupportedVersion)
 		requireAll(t, event.Unsent, outcomes)
 	}
+}
+
+// A broker should refuse a version that it lacks, but Event Hubs has been known to hang up instead.
+func TestBrokerThatHangsUpAtAPIVersions4IsUsable(t *testing.T) {
+	t.Parallel()
+	cluster := newCluster(t)
+	cluster.ControlKey(kmsg.ApiVersions.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		if r.GetVersion() > 3 {
+			return nil, net.ErrClosed, true
+		}
+		return nil, nil, false
+	})
+	requirePublished(t, newProducer(t, cluster.ListenAddrs(), shortRetries), numbered(5))
 }
 
 // docs/guides/brokers.md tells users that such a broker shows up as an outage, and fails no event.

@@ -47,7 +47,9 @@ type Config struct {
 const ResponseMargin = 2 * time.Second
 
 // kafkaVersion limits the versions of requests. With an older broker, sarama negotiates lower ones.
-var kafkaVersion = sarama.V3_9_0_0
+// From 3.9 on, sarama opens each connection with ApiVersions 4, at which Event Hubs has been known
+// to hang up instead of offering version 3.
+var kafkaVersion = sarama.V3_8_0_0
 
 // Nothing reads sarama's own metrics, whose samples take 2 MB. This is its only switch for them.
 func init() { metrics.UseNilMetrics = true }
