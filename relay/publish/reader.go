@@ -56,18 +56,34 @@ func (r *Reader) Partitions(ctx context.Context, topic string) (partitions []int
 	return partitions, err
 }
 
-// Newest returns the last committed records of a partition, at most count, oldest first. The error
-// is a *Problem.
-func (r *Reader) Newest(ctx context.Context, topic string, partition int32, count int) (records []event.Record, err error) {
+// ErrEmptyFetch says that NewestWithoutSkipping got no records for an offset that should have some.
+var ErrEmptyFetch = wire.ErrEmptyFetch
+
+// Newest returns the last committed records of a partition, at most count, oldest first. It skips
+// the offsets for which the broker keeps returning no records, as a compacted topic requires. The
+// error is a *Problem.
+func (r *Reader) Newest(ctx context.Context, topic string, partition int32, count int) ([]event.Record, error) {
+	return r.newest(ctx, topic, partition, count, wire.SkipEmpty)
+}
+
+// NewestWithoutSkipping is like Newest, but fails with ErrEmptyFetch where that would skip offsets.
+func (r *Reader) NewestWithoutSkipping(ctx context.Context, topic string, partition int32, count int) ([]event.Record, error) {
+	return r.newest(ctx, topic, partition, count, wire.FailOnEmpty)
+}
+
+func (r *Reader) newest(
+	ctx context.Context, topic string, partition int32, count int, onEmpty wire.OnEmpty,
+) (records []event.Record, err error) {
 	err = r.withClient(ctx, fmt.Sprintf("read partition %d of topic %q", partition, topic), func(ctx context.Context) (err error) {
-		records, err = r.client.NewestRecords(ctx, wire.TopicPartition{Topic: topic, Partition: partition}, count)
+		records, err = r.client.NewestRecords(ctx, wire.TopicPartition{Topic: topic, Partition: partition}, count, onEmpty)
 		return err
 	})
 	return records, err
 }
 
 // Scan visits the committed records of a partition from an offset to its present end, which it
-// returns. The error is a *Problem, after which visit may still be running.
+// returns. It skips the same offsets as Newest. The error is a *Problem, after which visit may
+// still be running.
 func (r *Reader) Scan(
 	ctx context.Context, topic string, partition int32, offset int64, visit func(event.Record) error,
 ) (end wire.ScanEnd, err error) {

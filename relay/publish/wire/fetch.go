@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/IBM/sarama"
@@ -12,15 +13,38 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// fetchBytes bounds one response, unless its first batch is larger.
-const fetchBytes = 1 << 20
+const (
+	// fetchBytes bounds one response, unless its first batch is larger.
+	fetchBytes = 1 << 20
+	// fetchWaitMillis is the time that a broker gets to load records from remote storage. It is no
+	// longer than ResponseMargin, so the response arrives within the read timeout. Requests ask for no
+	// minimum of bytes, so a broker does not spend this time waiting for new records.
+	fetchWaitMillis = 2000
+	// emptyRepeats is how often a request is repeated if its response lacks the expected records.
+	emptyRepeats = 2
+)
+
+// OnEmpty says what a read does at an offset below the last stable one for which the broker keeps
+// returning no records. Compaction may have emptied the batches there, or the broker may have
+// failed to load them in time, and sarama's response looks the same in both cases.
+type OnEmpty int
+
+const (
+	// SkipEmpty assumes compaction, and reads on.
+	SkipEmpty OnEmpty = iota
+	// FailOnEmpty ends the read with ErrEmptyFetch.
+	FailOnEmpty
+)
+
+// ErrEmptyFetch is the error of FailOnEmpty.
+var ErrEmptyFetch = errors.New("the broker keeps returning no records")
 
 // NewestRecords returns the last committed records of a partition, at most count, oldest first. It
 // uses no consumer group and no fetch session, so the broker keeps nothing of it.
 //
 // Compaction, transaction markers and aborted transactions leave offsets without a record. So the
 // search goes back in ever longer ranges of offsets.
-func (c *Client) NewestRecords(ctx context.Context, from TopicPartition, count int) ([]event.Record, error) {
+func (c *Client) NewestRecords(ctx context.Context, from TopicPartition, count int, onEmpty OnEmpty) ([]event.Record, error) {
 	leader, err := c.leaderOf(ctx, from) // sarama would read from a leader in any cluster.
 	if err != nil {
 		return nil, err
@@ -30,7 +54,7 @@ func (c *Client) NewestRecords(ctx context.Context, from TopicPartition, count i
 		for length := int64(count); err == nil && end > oldest && len(newest) < count; length *= 2 {
 			start := max(oldest, end-length)
 			var earlier []event.Record
-			earlier, err = c.lastInRange(from, start, end, count-len(newest))
+			earlier, err = c.lastInRange(from, start, end, count-len(newest), onEmpty)
 			newest, end = append(earlier, newest...), start
 		}
 		if errors.Is(err, sarama.ErrOffsetOutOfRange) {
@@ -50,7 +74,7 @@ type ScanEnd struct {
 }
 
 // ScanRecords visits the committed records of a partition from an offset, or from the oldest one,
-// to its present end. It holds only one response at a time.
+// to its present end. It holds only one response at a time, and reads with SkipEmpty.
 func (c *Client) ScanRecords(ctx context.Context, from TopicPartition, offset int64, visit func(event.Record) error) (ScanEnd, error) {
 	leader, err := c.leaderOf(ctx, from)
 	if err != nil {
@@ -61,7 +85,7 @@ func (c *Client) ScanRecords(ctx context.Context, from TopicPartition, offset in
 		if err != nil {
 			return ScanEnd{}, err
 		}
-		stable, err := c.scanRange(from, max(oldest, offset), end, visit)
+		stable, err := c.scanRange(from, max(oldest, offset), end, SkipEmpty, visit)
 		return ScanEnd{Offset: end, IsWithheld: stable < end}, err
 	})
 }
@@ -76,8 +100,8 @@ func (c *Client) offsets(of TopicPartition, leader *sarama.Broker) (oldest, end 
 }
 
 // lastInRange returns at most count records, from offset up to but excluding end.
-func (c *Client) lastInRange(from TopicPartition, offset, end int64, count int) (last []event.Record, _ error) {
-	_, err := c.scanRange(from, offset, end, func(r event.Record) error {
+func (c *Client) lastInRange(from TopicPartition, offset, end int64, count int, onEmpty OnEmpty) (last []event.Record, _ error) {
+	_, err := c.scanRange(from, offset, end, onEmpty, func(r event.Record) error {
 		if len(last) == count {
 			last[0] = event.Record{} // This frees its value.
 			last = last[1:]
@@ -95,11 +119,11 @@ func (c *Client) lastInRange(from TopicPartition, offset, end int64, count int) 
 // offset of an open transaction before that.
 //
 // sarama hides the batches that compaction has emptied, and with them the offset at which they end.
-// So after an empty response, each request skips further ahead. A request that skips offsets and
-// finds records may have missed some, so its records are dropped, and the search resumes at the
-// first offset that is not known to be empty.
-func (c *Client) scanRange(from TopicPartition, offset, end int64, visit func(event.Record) error) (int64, error) {
-	for ahead := int64(0); offset < end; {
+// So after a response that stays empty, each request skips further ahead. A request that skips
+// offsets and finds records may have missed some, so its records are dropped, and the search
+// resumes at the first offset that is not known to be empty.
+func (c *Client) scanRange(from TopicPartition, offset, end int64, onEmpty OnEmpty, visit func(event.Record) error) (int64, error) {
+	for ahead, repeats := int64(0), 0; offset < end; {
 		asked := min(offset+ahead, end-1)
 		block, err := c.fetch(from, asked)
 		if err != nil {
@@ -109,8 +133,18 @@ func (c *Client) scanRange(from TopicPartition, offset, end int64, visit func(ev
 			// The broker withholds everything behind an open transaction.
 			end = min(end, block.LastStableOffset)
 		}
-		switch records, next := committedRecords(from, block); {
-		case next <= asked:
+		records, next := committedRecords(from, block)
+		isEmpty := next <= asked
+		if isEmpty && repeats < emptyRepeats {
+			// A request behind an open transaction is not repeated, because it has lowered end.
+			repeats++
+			continue
+		}
+		repeats = 0
+		switch {
+		case isEmpty && onEmpty == FailOnEmpty:
+			return 0, fmt.Errorf("%w for offset %d, which is below the partition's end", ErrEmptyFetch, asked)
+		case isEmpty:
 			offset, ahead = asked+1, 2*ahead+1
 		case asked > offset:
 			ahead = 0
@@ -132,7 +166,9 @@ func (c *Client) fetch(from TopicPartition, offset int64) (*sarama.FetchResponse
 	if err != nil {
 		return nil, err
 	}
-	request := &sarama.FetchRequest{Version: 11, MaxBytes: fetchBytes, Isolation: sarama.ReadCommitted, SessionEpoch: noSession}
+	request := &sarama.FetchRequest{
+		Version: 11, MaxWaitTime: fetchWaitMillis, MaxBytes: fetchBytes, Isolation: sarama.ReadCommitted, SessionEpoch: noSession,
+	}
 	request.AddBlock(from.Topic, from.Partition, offset, fetchBytes, anyLeaderEpoch)
 	response, err := leader.Fetch(request)
 	if err != nil {
