@@ -23,6 +23,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -207,7 +208,9 @@ func checkTopic(ctx context.Context, s settings.Settings) error {
 		return fmt.Errorf("the Kafka login lacks %s on topic %q", strings.Join(missing, " and "), s.Topic)
 	}
 	for _, partition := range partitions {
-		switch found, err := reader.Newest(ctx, s.Topic, partition, 1); {
+		switch found, err := reader.NewestWithoutSkipping(ctx, s.Topic, partition, 1); {
+		case errors.Is(err, publish.ErrEmptyFetch):
+			return fmt.Errorf("%w; the topic may be in use: create an empty topic for each run", err)
 		case err != nil:
 			return err
 		case len(found) > 0:
@@ -217,7 +220,8 @@ func checkTopic(ctx context.Context, s settings.Settings) error {
 	return nil
 }
 
-// readTopic returns all records, those of each partition in their order.
+// readTopic returns all records, those of each partition in their order. It skips no offset,
+// because the events there would count as lost.
 func readTopic(ctx context.Context, s settings.Settings) (all []event.Record, _ error) {
 	reader, err := relay.OpenReader(s, clientName)
 	if err != nil {
@@ -229,7 +233,11 @@ func readTopic(ctx context.Context, s settings.Settings) (all []event.Record, _ 
 		return nil, err
 	}
 	for _, partition := range partitions {
-		records, err := reader.Newest(ctx, s.Topic, partition, math.MaxInt32)
+		records, err := reader.NewestWithoutSkipping(ctx, s.Topic, partition, math.MaxInt32)
+		if errors.Is(err, publish.ErrEmptyFetch) {
+			return nil, fmt.Errorf("%w; the test cannot tell whether events were lost, and gives no verdict: "+
+				"run it again on a new scratch topic without compaction", err)
+		}
 		if err != nil {
 			return nil, err
 		}

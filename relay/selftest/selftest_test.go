@@ -8,9 +8,14 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
 )
 
 func TestVerdictFollowsFromTheRecords(t *testing.T) {
@@ -58,6 +63,28 @@ func TestLatencyLeavesOutEventsThatWaitedForATakeover(t *testing.T) {
 		records = append(records, record(strconv.Itoa(id), "a", "+"))
 	}
 	require.Equal(t, Latency{50, 99}, h.judge(records, []byte("+")).Latency)
+}
+
+func TestFetchThatStaysEmptyIsAnError(t *testing.T) {
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "scratch"))
+	require.NoError(t, err)
+	defer cluster.Close()
+	cluster.ControlKey(kmsg.Fetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		return kafka.EmptyFetch(r, kafka.UnknownOffset), nil, true
+	})
+	s := settings.Settings{Topic: "scratch", Kafka: settings.Kafka{BootstrapServers: cluster.ListenAddrs()}}
+	require.NoError(t, checkTopic(t.Context(), s), "the topic really is empty")
+
+	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...))
+	require.NoError(t, err)
+	defer client.Close()
+	require.NoError(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: s.Topic}).FirstErr())
+	const seen = `read partition 0 of topic "scratch": the broker keeps returning no records for offset 0, ` +
+		"which is below the partition's end; "
+	require.ErrorContains(t, checkTopic(t.Context(), s), seen+"the topic may be in use")
+	_, err = readTopic(t.Context(), s)
+	require.ErrorContains(t, err, seen+"the test cannot tell whether events were lost")
 }
 
 func TestTemplatesNameTheTopicsThatFitThem(t *testing.T) {

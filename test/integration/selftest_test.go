@@ -16,10 +16,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/relay/selftest"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
@@ -229,6 +231,20 @@ func TestSelftestWithoutARepeatProvesNothing(t *testing.T) {
 		requireExit(3, "events        10\nlost          0\n", "Inconclusive: no relay has repeated an event, so this run proves nothing.")
 	require.EqualValues(t, 10, l.records())
 	require.Equal(t, "0", l.value("SELECT count(*) FROM pg_namespace WHERE nspname ~ 'relayfleet'"))
+}
+
+func TestSelftestGivesNoVerdictIfFetchesStayEmpty(t *testing.T) {
+	t.Parallel()
+	f := newTestedFleet(t)
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, f.scratch))
+	require.NoError(t, err)
+	defer cluster.Close()
+	cluster.ControlKey(kmsg.Fetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		return kafka.EmptyFetch(r, kafka.UnknownOffset), nil, true
+	})
+	f.Settings.Kafka.BootstrapServers = cluster.ListenAddrs()
+	require.Empty(t, f.startSelftest("--kills=0").requireExit(1, "keeps returning no records", "gives no verdict").stdout.String())
 }
 
 func TestSelftestCleansUpAfterASignal(t *testing.T) {
