@@ -141,6 +141,49 @@ var brokerMutations = []mutation{
 		test{publish, "TestThrottlingOfSeveralProducersCountsOnce"},
 	},
 	{
+		"a first request at which Event Hubs may hang up",
+		overlay.Change{File: publish + "/wire/client.go", Old: `sarama.V3_8_0_0`, New: `sarama.V3_9_0_0`},
+		test{publish, "TestBrokerThatHangsUpAtAPIVersions4IsUsable"},
+	},
+	{
+		"a fetch that gives the broker no time to load records",
+		overlay.Change{File: publish + "/wire/fetch.go", Old: `MaxWaitTime: fetchWaitMillis`, New: `MaxWaitTime: 0`},
+		test{publish, "TestReaderGivesTheBrokerTimeToLoadRecords"},
+	},
+	{
+		"a fetch that waits for new records",
+		overlay.Change{File: publish + "/wire/fetch.go", Old: `MaxBytes: fetchBytes`, New: `MinBytes: 1, MaxBytes: fetchBytes`},
+		test{publish, "TestReaderGivesTheBrokerTimeToLoadRecords"},
+	},
+	{
+		"an empty fetch that is repeated only once",
+		overlay.Change{File: publish + "/wire/fetch.go", Old: `emptyRepeats = 2`, New: `emptyRepeats = 1`},
+		test{publish, "TestReaderRepeatsAnEmptyFetchTwice"},
+	},
+	{
+		"repeats that an earlier empty fetch has used up",
+		overlay.Change{File: publish + "/wire/fetch.go", Old: `repeats = 0`},
+		test{publish, "TestReaderRepeatsAnEmptyFetchTwice"},
+	},
+	{
+		"a selftest that takes unread records for lost",
+		overlay.Change{
+			File: "relay/selftest/selftest.go",
+			Old:  `NewestWithoutSkipping(ctx, s.Topic, partition, math.MaxInt32)`,
+			New:  `Newest(ctx, s.Topic, partition, math.MaxInt32)`,
+		},
+		test{"relay/selftest", "TestFetchThatStaysEmptyIsAnError"},
+	},
+	{
+		"a selftest that takes a topic with unread records for empty",
+		overlay.Change{
+			File: "relay/selftest/selftest.go",
+			Old:  `NewestWithoutSkipping(ctx, s.Topic, partition, 1)`,
+			New:  `Newest(ctx, s.Topic, partition, 1)`,
+		},
+		test{"relay/selftest", "TestFetchThatStaysEmptyIsAnError"},
+	},
+	{
 		"relays that are added against a quota",
 		overlay.Change{File: "controllers/scaling/scaling.go", Old: ` || s.Throttled`},
 		test{"controllers/scaling", "TestBrokerQuotaAddsNoRelays"},
