@@ -255,7 +255,7 @@ var Catalog = []Condition{
 				"Warning: the application commits events that [no relay will claim](findings.md#rows-that-no-relay-will-claim), " +
 					"and the backlog does not count them. The message begins with the finding.",
 				"Correct the program that writes these rows, and [release those that are still in the table]" +
-					"(../operations/alerts.md#relayfleetrowsnobodytakes). For RowsVanish, run the schema check while the application writes.",
+					"(../operations/alerts.md#relayfleetrowsnobodytakes).",
 			},
 			{ReasonNotReported, "Unknown", "No relay has checked the table yet.", "See [DatabaseReachable](#databasereachable)."},
 		}, reasonsOf(append(problem.Schema.Rows(), problem.Unknown))...),

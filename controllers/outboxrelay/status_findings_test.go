@@ -45,7 +45,7 @@ func TestUnclaimableRowsLeadTheMessageAndChangeNoStatus(t *testing.T) {
 	healthy := statusWithFindings()
 	for code, want := range map[problem.Code]struct{ beginning, command string }{
 		problem.RowsWithoutLease:   {"some claimed rows have no lease", "schema check --config"},
-		problem.RowsWithoutDueTime: {"some waiting rows have no due time, or a zero timestamp", "schema check --config"},
+		problem.RowsWithoutDueTime: {"some rows have a zero time such as the year 1", "schema check --config"},
 		problem.RowsVanish:         {"rows are deleted before a relay can claim them", "schema check --watch 1m --config"},
 	} {
 		// Four more severe warnings would fill the usual list.

@@ -34,7 +34,7 @@ type unclaimableCase struct {
 
 const healthyWrite = "INSERT INTO outbox (event_id, key, payload) VALUES (gen_random_uuid(), 'k', '{}')"
 
-// Each fleet has two relays with their real periods, so the test takes about 13 minutes.
+// Each fleet has two relays with their real periods, so the test takes about 11 minutes.
 func TestUnclaimableRowsAreAWarningUntilTheirRemedy(t *testing.T) {
 	needCluster(t)
 	blocks, err := docs.NamedBlocks("../..")
