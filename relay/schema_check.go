@@ -29,11 +29,13 @@ var urgentWarnings = []problem.Code{problem.StandbyMissing, problem.RowsWithoutL
 // blocking finding trips the database's circuit breaker, which checkDatabase resets when the
 // finding has gone.
 func (r *Relay) checkSchema(ctx context.Context) {
+	var standing []schema.Finding // A check that fails leaves the reported findings as they are.
 	for r.WaitForDatabase(ctx) == nil {
 		found, err := r.checker.Monitor(ctx)
 		switch {
 		case err == nil:
-			r.schemaChecked(found.Findings)
+			standing = found.Findings
+			r.schemaChecked(standing)
 		case ctx.Err() == nil:
 			job.LogFailure(r.log, "check the schema", err)
 		}
@@ -41,7 +43,7 @@ func (r *Relay) checkSchema(ctx context.Context) {
 			r.DatabaseFailed(p)
 		}
 		select {
-		case <-time.After(untilNextCheck(found.Findings)):
+		case <-time.After(untilNextCheck(standing)):
 		case <-r.tableChanged:
 		case <-ctx.Done():
 		}

@@ -104,11 +104,18 @@ func (c *Checker) Watch(ctx context.Context, interval time.Duration) (Report, er
 	if err != nil || interval <= 0 {
 		return found, err
 	}
+	if err := sleep(ctx, interval); err != nil {
+		return found, checkError(err)
+	}
+	return c.CheckAll(ctx)
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():
-		return found, checkError(ctx.Err())
-	case <-time.After(interval):
-		return c.CheckAll(ctx)
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
 	}
 }
 

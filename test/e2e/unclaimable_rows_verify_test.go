@@ -109,8 +109,9 @@ func (f *exampleFleet) repeat(t *testing.T, statement string) (stop func() int64
 	writer.Go(func() {
 		for service.Sleep(ctx, 5*time.Second) == nil {
 			_, err := f.pool.Exec(context.WithoutCancel(ctx), statement)
-			assert.NoError(t, err)
-			count.Add(1)
+			if assert.NoError(t, err) {
+				count.Add(1)
+			}
 		}
 	})
 	t.Cleanup(writer.Wait)
