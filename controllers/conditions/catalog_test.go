@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
@@ -27,6 +28,19 @@ func TestConditionsPageIsCurrent(t *testing.T) {
 		require.NoError(t, os.WriteFile(path, []byte(conditionsPage()), 0o644))
 	}
 	require.Equal(t, conditionsPage(), string(must(os.ReadFile(path))), "edit conditions/catalog.go or the row in relay/problem, then run this test with -rewrite")
+}
+
+func TestPageOfStatesListsEveryReasonForAWarning(t *testing.T) {
+	t.Parallel()
+	_, section, _ := strings.Cut(string(must(os.ReadFile("../../docs/reference/plugin.md"))), "### Reasons for a warning")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for _, c := range conditions.Catalog {
+		for _, r := range c.Reasons {
+			if conditions.IsWarning(&metav1.Condition{Status: r.Status, Reason: r.Name}) {
+				require.Regexp(t, " "+r.Name+"[, ]", section)
+			}
+		}
+	}
 }
 
 func conditionsPage() string {
