@@ -1,0 +1,302 @@
+//go:build verify
+
+//verify:check manual/cluster
+
+package e2e
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/hack/demo/stack"
+)
+
+// TestDocsOfAnotherOwner follows "Give the outbox another owner" for both of its cases. They differ
+// in the application's rights too, so that each meets one of the limits that the guide states.
+func TestDocsOfAnotherOwner(t *testing.T) {
+	needCluster(t)
+	var cases sync.WaitGroup // The cases mostly wait, and must end before another test begins.
+	cases.Go(func() { t.Run("running fleet", checkOwnerOfRunningFleet) })
+	cases.Go(func() { t.Run("new table", checkOwnerOfNewTable) })
+	cases.Wait()
+}
+
+func checkOwnerOfRunningFleet(t *testing.T) {
+	s := newOwnerShell(t, "transfer")
+	s.sql("ALTER DATABASE transfer OWNER TO transfer_app")
+	s.write("orders.yaml", s.code("readme/example"))
+	s.run("writing/owner-apply")
+	s.awaitRelays("transfer_app")
+	finish := s.startWriter()
+
+	s.createRoles()
+	s.transfer()
+	s.awaitPublished() // The relays still log in as the application.
+	s.applyWithOwner(s.code("readme/example"))
+	s.awaitRelays("transfer_relay")
+	s.mustRun("admin", s.code("writing/owner-revoke"))
+	s.requireProtected()
+	_, err := s.psql("app", "BEGIN; DROP TABLE outbox; ROLLBACK")
+	require.NoError(t, err, "the owner of the schema can still drop the table")
+
+	// Timed retention needs another index, which only the owner can add.
+	const indexes = "SELECT count(*) FROM pg_indexes WHERE tablename = 'outbox'"
+	require.Equal(t, "6", s.sql(indexes))
+	s.patch(`{"retention": {"sentSeconds": 3600}}`)
+	s.awaitOutput(indexes, "7")
+	s.awaitRelays("transfer_relay")
+	finish()
+	s.requireHealthy()
+}
+
+func checkOwnerOfNewTable(t *testing.T) {
+	s := newOwnerShell(t, "newowner")
+	s.sql("ALTER DATABASE newowner OWNER TO newowner_admin; GRANT CREATE ON SCHEMA public TO newowner_app")
+	s.createRoles()
+	// The fleet begins without a journal, so that a later run of the Job has a table to add.
+	s.applyWithOwner(strings.Replace(s.code("readme/example"), "ExactlyOnce", "AtLeastOnce", 1))
+	s.awaitRelays("newowner_relay")
+	require.Contains(t, s.schemaCheck(), "SearchPathWritable")
+	s.mustRun("admin", s.code("writing/owner-search-path"))
+	finish := s.startWriter()
+
+	require.Empty(t, s.sql("SELECT to_regclass('relayfleet.relayfleet_journal')"))
+	s.patch(`{"delivery": "ExactlyOnce"}`)
+	s.awaitOutput("SELECT tableowner FROM pg_tables WHERE tablename = 'relayfleet_journal'", "newowner_owner")
+	s.awaitRelays("newowner_relay")
+	s.requireProtected()
+	s.requireRefused("DROP TABLE outbox", "must be owner")
+	s.mustRun("app", "CREATE TABLE migrated (id int)")
+	finish()
+	s.requireHealthy()
+}
+
+// ownerShell runs the guide in a namespace, a database and a topic of one name. That name is also
+// the prefix of its roles, because all tests share the server's roles.
+type ownerShell struct {
+	*docsShell
+	name, password string
+}
+
+// newOwnerShell creates an administrator who is no superuser, as on a hosted service, and the
+// application's role.
+func newOwnerShell(t *testing.T, name string) *ownerShell {
+	t.Helper()
+	s := &ownerShell{docsShell: newDocsShell(t), name: name, password: rand.Text()}
+	s.bash("kubectl delete --ignore-not-found namespace "+name, "") // An interrupted run leaves it.
+	pod := s.useDatabase(name)
+	_ = testStack.Admin().DeleteTopic(t.Context(), name) // An earlier run leaves it behind.
+	s.replace("orders-db-rw:5432", pod.Host, "shop", name, "orders.events", name, "kafka-bootstrap:9092", testStack.PodBrokers[0],
+		"outbox_owner", name+"_owner", "ROLE relay", "ROLE "+name+"_relay", "//relay:", "//"+name+"_relay:",
+		" app;", " "+name+"_app;", "'app'", "'"+name+"_app'")
+	s.sql(fmt.Sprintf(`DROP DATABASE IF EXISTS %[1]s_copy;
+		DROP ROLE IF EXISTS %[1]s_app, %[1]s_owner, %[1]s_relay, %[1]s_admin;
+		CREATE ROLE %[1]s_admin LOGIN CREATEROLE PASSWORD '%[2]s'`, name, s.password))
+	s.mustRun("admin", fmt.Sprintf("CREATE ROLE %[1]s_app LOGIN PASSWORD '%[2]s'; GRANT %[1]s_app TO CURRENT_USER", name, s.password))
+	s.env = append(s.env, "ADMIN_URI="+s.uri("admin"))
+	pod.User = url.UserPassword(name+"_app", s.password)
+	s.bash(fmt.Sprintf(`kubectl create namespace %[1]s
+		kubectl -n %[1]s create secret generic orders-db-app --from-literal=uri=%[2]q
+		kubectl -n %[1]s create secret generic orders-db-ca --from-file=ca.crt`, name, pod), "")
+	t.Cleanup(func() { s.bash("kubectl delete namespace "+name, "") })
+	return s
+}
+
+// uri returns the login of "admin" or "app".
+func (s *ownerShell) uri(role string) string {
+	s.t.Helper()
+	uri, err := url.Parse(testStack.Database().URL(s.name, "postgres"))
+	require.NoError(s.t, err)
+	uri.User = url.UserPassword(s.name+"_"+role, s.password)
+	return uri.String()
+}
+
+func (s *ownerShell) psql(role, statements string) (string, error) {
+	cmd := s.command(fmt.Sprintf("psql -XAt -v ON_ERROR_STOP=1 %q", s.uri(role)))
+	cmd.Stdin = strings.NewReader(statements)
+	output, err := cmd.CombinedOutput()
+	return strings.TrimSpace(string(output)), err
+}
+
+func (s *ownerShell) mustRun(role, statements string) string {
+	s.t.Helper()
+	output, err := s.psql(role, statements)
+	require.NoError(s.t, err, "%s\n%s", statements, output)
+	require.NotContains(s.t, output, "WARNING", "a GRANT without the right to grant only warns")
+	return output
+}
+
+func (s *ownerShell) createRoles() {
+	s.t.Helper()
+	s.bash(s.code("writing/owner-passwords")+s.code("writing/owner-roles")+s.code("writing/owner-secrets"), "")
+}
+
+// transfer repeats the transaction after the errors that the guide allows.
+func (s *ownerShell) transfer() {
+	s.t.Helper()
+	require.NoError(s.t, stack.Await(s.t.Context(), time.Minute, "the transfer", func(context.Context) (bool, string, error) {
+		output, err := s.psql("admin", s.code("writing/owner-transfer"))
+		if err != nil {
+			require.Regexp(s.t, "lock timeout|deadlock", output)
+			s.t.Log(output)
+		}
+		return err == nil, output, nil
+	}))
+}
+
+// applyWithOwner merges the guide's fields into a manifest, and applies it.
+func (s *ownerShell) applyWithOwner(manifest string) {
+	s.t.Helper()
+	s.write("before.yaml", manifest)
+	s.bash(`{ echo spec:; sed 's/^/  /'; } >patch.yaml
+		kubectl patch --local -f before.yaml --type=merge --patch-file=patch.yaml -o yaml >orders.yaml`, s.code("writing/owner-spec"))
+	s.run("writing/owner-apply")
+}
+
+func (s *ownerShell) patch(spec string) {
+	s.t.Helper()
+	kubectlOutput(s.t, "patch", "outboxrelay/orders", "-n", s.name, "--type=merge", "-p", `{"spec": `+spec+`}`)
+}
+
+func (s *ownerShell) awaitOutput(query, want string) {
+	s.t.Helper()
+	require.NoError(s.t, stack.Await(s.t.Context(), 2*time.Minute, query, func(context.Context) (bool, string, error) {
+		got := s.mustRun("admin", query)
+		return got == want, got, nil
+	}))
+}
+
+// awaitRelays waits until the Job has succeeded for the current spec, and two relays of that spec
+// log in with this role.
+func (s *ownerShell) awaitRelays(role string) {
+	s.t.Helper()
+	s.bash(fmt.Sprintf(`fleet="-n %[1]s outboxrelay/orders"
+		generation=$(kubectl get $fleet -o jsonpath={.metadata.generation})
+		kubectl wait $fleet --timeout=2m --for=jsonpath={.status.observedGeneration}=$generation
+		kubectl wait $fleet --timeout=2m --for=condition=Provisioned
+		kubectl -n %[1]s rollout status deployment/orders-relay --timeout=2m`, s.name), "")
+	s.awaitOutput(s.code("writing/owner-logins"), role)
+	s.awaitOutput(`SELECT count(DISTINCT application_name) FROM pg_stat_activity
+		WHERE datname = current_database() AND application_name LIKE 'relayfleet orders-relay-%'`, "2")
+}
+
+// awaitPublished waits until the relays have published the rows that exist now, and some more.
+func (s *ownerShell) awaitPublished() {
+	s.t.Helper()
+	later := s.sql("SELECT last_value + 20 FROM outbox_id_seq")
+	s.awaitOutput(fmt.Sprintf(`SELECT last_value > %[1]s AND NOT EXISTS (SELECT FROM outbox WHERE id <= %[1]s AND sent_at IS NULL)
+		FROM outbox_id_seq`, later), "t")
+}
+
+// startWriter inserts numbered events as the application. The function that it returns ends the
+// writer, and requires that no insert has failed and that the topic has each event once.
+func (s *ownerShell) startWriter() (finish func()) {
+	s.t.Helper()
+	conn, err := pgx.Connect(s.t.Context(), s.uri("app"))
+	require.NoError(s.t, err)
+	writing, stop := context.WithCancel(s.t.Context())
+	var writer sync.WaitGroup
+	var written []string
+	var insertErr error
+	writer.Go(func() {
+		defer conn.Close(s.t.Context())
+		for writing.Err() == nil && insertErr == nil {
+			n := strconv.Itoa(len(written))
+			_, insertErr = conn.Exec(s.t.Context(), "INSERT INTO outbox (key, payload) VALUES ($1, $2)", "order-"+n, n)
+			written = append(written, "order-"+n+"="+n)
+			time.Sleep(20 * time.Millisecond)
+		}
+	})
+	s.t.Cleanup(writer.Wait)
+	return func() {
+		s.t.Helper()
+		s.awaitPublished()
+		stop()
+		writer.Wait()
+		require.NoError(s.t, insertErr)
+		s.awaitOutput("SELECT count(*) FROM outbox WHERE sent_at IS NULL", "0")
+		records := s.bash(fmt.Sprintf(`timeout 60 kcat -C -q -e -b %s -t %s -f '%%k=%%s\n'`, testStack.Broker().Addresses()[0], s.name), "")
+		slices.Sort(written)
+		require.Equal(s.t, written, slices.Sorted(strings.FieldsSeq(records)))
+		s.t.Logf("%d events were written, and each arrived once", len(written))
+	}
+}
+
+func (s *ownerShell) requireRefused(statement, message string) {
+	s.t.Helper()
+	output, err := s.psql("app", statement)
+	require.Error(s.t, err, statement)
+	require.Contains(s.t, output, message, statement)
+}
+
+func (s *ownerShell) requireProtected() {
+	s.t.Helper()
+	for _, statement := range []string{
+		"ALTER TABLE outbox DROP payload",
+		"ALTER TABLE outbox ADD record_key text",
+		"ALTER SEQUENCE outbox_id_seq RESTART",
+		"DROP TRIGGER relayfleet_wake ON outbox",
+		"ALTER SCHEMA relayfleet RENAME TO other",
+		"DROP SCHEMA relayfleet CASCADE",
+		"DROP TABLE relayfleet.relayfleet_journal",
+		"DROP TABLE relayfleet.relayfleet_crashes",
+		"DROP TABLE relayfleet.relayfleet_destination",
+		"DROP TABLE relayfleet.relayfleet_replay",
+	} {
+		s.requireRefused(statement, "must be owner")
+	}
+	for _, statement := range []string{
+		"UPDATE outbox SET payload = NULL", "DELETE FROM outbox", "TRUNCATE outbox", "DELETE FROM relayfleet.relayfleet_journal",
+	} {
+		s.requireRefused(statement, "permission denied")
+	}
+}
+
+// schemaCheck runs the check in a relay's pod, where it has the relays' login.
+func (s *ownerShell) schemaCheck() string {
+	s.t.Helper()
+	return kubectlOutput(s.t, "exec", "-n", s.name, "deploy/orders-relay", "--",
+		"/relayfleet", "schema", "check", "--config", "/etc/relayfleet/settings/settings.yaml", "--output", "json")
+}
+
+func (s *ownerShell) requireHealthy() {
+	s.t.Helper()
+	s.requireWakeUp()
+	require.Contains(s.t, s.schemaCheck(), `"findings": []`)
+	s.requireDump()
+}
+
+// requireWakeUp requires that an insert of the application notifies the channel of the relays. The
+// trigger does that only while one of them is waiting for it.
+func (s *ownerShell) requireWakeUp() {
+	s.t.Helper()
+	listen := "LISTEN relayfleet_" + s.sql("SELECT 'outbox'::regclass::oid") + ";\n"
+	require.NoError(s.t, stack.Await(s.t.Context(), time.Minute, "a notification", func(context.Context) (bool, string, error) {
+		output := s.mustRun("app", listen+"INSERT INTO outbox (key, payload) VALUES ('wake', '{}')")
+		return strings.Contains(output, "Asynchronous notification"), output, nil
+	}))
+}
+
+// requireDump dumps the database as the application, and restores it as the administrator.
+func (s *ownerShell) requireDump() {
+	s.t.Helper()
+	restored := s.name + "_copy"
+	s.sql(fmt.Sprintf("CREATE DATABASE %s OWNER %s_admin", restored, s.name))
+	copyURL := strings.Replace(s.uri("admin"), "/"+s.name+"?", "/"+restored+"?", 1)
+	s.bash(fmt.Sprintf(`PATH=%q:$PATH DATABASE_URL=%q COPY_URL=%q
+		psql -c 'GRANT CREATE ON SCHEMA public TO %[4]s_owner, %[4]s_app' "$COPY_URL"
+		%[5]s`, testStack.Database().ClientPrograms(), s.uri("app"), copyURL, s.name, s.code("restore/dump")), "")
+	owners := s.bash(fmt.Sprintf("psql -XAt %q", copyURL), "SELECT tableowner, count(*) FROM pg_tables WHERE tablename ~ '^(outbox|relayfleet_)' GROUP BY 1")
+	require.Equal(s.t, s.name+"_owner|5", owners)
+}
