@@ -220,3 +220,26 @@ func TestFailedSQLOfAChangedMarkConfirmsNothing(t *testing.T) {
 	_, said, _ := u.try(drain) // A drain fails while a FAILED row is left.
 	require.Equal(t, []string{"k waiting"}, u.records(), said)
 }
+
+// The application goes on writing the old status after the printed SQL has converted its rows.
+func TestGuideChangesTheStatusOfWaitingRows(t *testing.T) {
+	buildProgram(t)
+	code, u := guideBlocks(t), newUser(t)
+	u.sql("CREATE TABLE outbox (" + eventColumns + ", key text DEFAULT 'k', status text NOT NULL DEFAULT 'READY')")
+	u.configure(manifest{inRows: true}.lines())
+	u.run(apply)
+	u.sql("INSERT INTO outbox (payload) VALUES ('sent')")
+	u.run(drain)
+	u.sql(addWaitingEvent)
+	u.configure(manifest{inRows: true, ready: "PENDING"}.lines())
+	require.True(t, u.runSQLOfChangedMark(wasRight))
+	u.sql("INSERT INTO outbox (payload) VALUES ('old status')")
+
+	u.sql(code("tables/ready-default"))
+	u.sql(code("tables/ready-rows"))
+	u.sql("INSERT INTO outbox (payload) VALUES ('new status')")
+	u.run(apply)
+	u.run(drain)
+	require.ElementsMatch(t, []string{"k sent", "k waiting", "k old status", "k new status"}, u.recordsWithout(
+		"event-id", "row-id", "created-at", "content-type", "generation"))
+}

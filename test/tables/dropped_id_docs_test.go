@@ -10,23 +10,64 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
-// Alembic drops every column that the guide's model leaves out, and that includes id. The waiting
-// events then get the ids of published ones, and must still be sent.
+// dropUndeclaredColumns drops every column that the guide's model leaves out, as Alembic does.
+const dropUndeclaredColumns = `ALTER TABLE outbox DROP id, DROP topic, DROP headers, DROP created_at, DROP attempts,
+	DROP next_attempt_at, DROP last_error, DROP failed_at, DROP sent_at;`
+
+// After a migration has dropped id, the waiting events get the ids of published ones, and must
+// still be sent. Alembic leaves the table without a primary key, which a publication needs, while
+// TypeORM and MikroORM move it to event_id.
 func TestGuideRestoresADroppedID(t *testing.T) {
 	buildProgram(t)
-	s := newServedSite(t, startServer(t, pgserver.Options{}))
-	s.sql(`ALTER TABLE outbox DROP id, DROP topic, DROP headers, DROP created_at, DROP attempts,
-		DROP next_attempt_at, DROP last_error, DROP failed_at, DROP sent_at`)
-	const repair = `relayfleet schema apply --database-url "$DATABASE_URL" --delivery ExactlyOnce --own-schema --existing-rows publish`
-	_, said, err := s.try(repair)
-	require.Error(t, err)
-	require.Contains(t, said, `the application must fill "id"`)
+	server := startServer(t, pgserver.Options{})
+	for name, c := range map[string]struct{ migration, constraint string }{
+		"no primary key":          {dropUndeclaredColumns, "PRIMARY KEY (id)"},
+		"primary key on event_id": {dropUndeclaredColumns + "ALTER TABLE outbox ADD PRIMARY KEY (event_id)", "UNIQUE (id)"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newServedSite(t, server)
+			s.sql(c.migration)
+			const repair = `relayfleet schema apply --database-url "$DATABASE_URL" --delivery ExactlyOnce --own-schema --existing-rows publish`
+			_, said, err := s.try(repair)
+			require.Error(t, err)
+			require.Contains(t, said, `the application must fill "id"`)
 
-	s.sql(guideBlocks(t)("tables/restore-id"))
-	s.run(repair)
-	s.commit(5, 6)
-	s.run(drainOnce)
-	require.ElementsMatch(t, []string{"k 1", "k 2", "k 3", "k 4", "k 5", "k 6"}, s.records())
+			s.sql(guideBlocks(t)("tables/restore-id"))
+			require.Contains(t, database.Query[[]string](t, s.db,
+				"SELECT array_agg(pg_get_constraintdef(oid)) FROM pg_constraint WHERE conrelid = 'outbox'::regclass"), c.constraint)
+			s.run(repair)
+			s.commit(5, 6)
+			s.run(drainOnce)
+			require.ElementsMatch(t, []string{"k 1", "k 2", "k 3", "k 4", "k 5", "k 6"}, s.records())
+		})
+	}
+}
+
+// The guide's commands mark the rows whose events are in the topic, and no row that may be waiting.
+func TestGuideMarksTheRowsThatAreInTheTopic(t *testing.T) {
+	buildProgram(t)
+	code, u := guideBlocks(t), newUser(t)
+	u.configure(keepRows)
+	u.run(provision)
+	u.sql(`INSERT INTO outbox (key, payload) VALUES ('k', 'sent'), ('k', 'shared');
+		INSERT INTO outbox (key, payload, headers) VALUES ('k', 'cause', '{"causation-event-id": "6f1c0a52-8d3e-4b7a-9c41-2e5d7f0b9a13"}')`)
+	u.run(drain)
+	u.sql(`INSERT INTO outbox (event_id, key, payload) VALUES ('6f1c0a52-8d3e-4b7a-9c41-2e5d7f0b9a13', 'k', 'waiting');
+		INSERT INTO outbox (event_id, key, payload) SELECT event_id, key, 'same id' FROM outbox WHERE payload = 'shared';` + dropUndeclaredColumns)
+	u.sql(code("tables/restore-id"))
+
+	// Without the file, sent_at must stay missing, because the Job accepts an empty one.
+	_, said, err := u.try(code("tables/mark-published"))
+	require.Error(t, err)
+	require.Contains(t, said, "published.txt")
+	require.Contains(t, u.refused(provision+publishRows), "Replace POINT")
+
+	u.run(code("tables/published-ids"))
+	out, _ := u.run(code("tables/mark-published"))
+	require.Regexp(t, `will_be_published\s+-+\s+3\n`, out)
+	u.run(provision + publishRows)
+	u.run(drain)
+	require.ElementsMatch(t, []string{"k shared", "k waiting", "k same id"}, u.records()[3:])
 }
 
 // A column that is added again is filled in the rows' physical order, and VACUUM frees earlier
