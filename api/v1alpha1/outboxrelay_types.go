@@ -468,12 +468,12 @@ type KeyReference struct {
 // +kubebuilder:validation:XValidation:rule="!self.?authentication.?identity.?azure.hasValue()",message="identity.azure is only for the database"
 // +kubebuilder:validation:XValidation:rule="!self.?authentication.?identity.?google.hasValue() || self.?tls.?mode.orValue('VerifyFull') == 'VerifyFull'",message="other servers accept a token of Google too, so the broker must be verified: write tls.mode VerifyFull"
 type Kafka struct {
-	// bootstrapServers lists the brokers used to discover the cluster, one host:port in each item.
+	// bootstrapServers lists the initial brokers, as host:port.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=20
 	// +kubebuilder:validation:items:MinLength=1
 	// +kubebuilder:validation:items:MaxLength=261
-	// +kubebuilder:validation:items:XValidation:rule="self.matches('^([a-zA-Z0-9]([a-zA-Z0-9._-]*[a-zA-Z0-9])?|[[][0-9a-fA-F:.]+[]]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')",message="write host:port, such as kafka:9092, without a scheme, and one broker in each item of the list; IPv6 in brackets"
+	// +kubebuilder:validation:items:XValidation:rule="self.matches('^([a-zA-Z0-9]([a-zA-Z0-9._-]*[a-zA-Z0-9])?|[[][0-9a-fA-F:.]+[]]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')",message="write host:port, such as kafka:9092, one per item, without a scheme; IPv6 in brackets"
 	// +listType=atomic
 	// +required
 	BootstrapServers []string `json:"bootstrapServers,omitempty"`

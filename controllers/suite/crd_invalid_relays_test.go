@@ -101,7 +101,7 @@ func invalidRelays(t *testing.T) []invalid {
 		{name: "broker without port", change: spec([]any{"kafka"}, "kafka", "bootstrapServers"), want: "write host:port, such as kafka:9092"},
 		{name: "broker with scheme", change: spec([]any{"kafka://kafka:9092"}, "kafka", "bootstrapServers"), want: "without a scheme"},
 		{name: "broker port too high", change: spec([]any{"kafka:65536"}, "kafka", "bootstrapServers"), want: "write host:port"},
-		{name: "brokers in one string", change: spec([]any{"a:9092,b:9092"}, "kafka", "bootstrapServers"), want: "one broker in each item"},
+		{name: "brokers in one string", change: spec([]any{"a:9092,b:9092"}, "kafka", "bootstrapServers"), want: "one per item"},
 		{name: "no attempts", change: spec(int64(0), "retry", "maxAttempts"), want: "greater than or equal to 1"},
 		{name: "back-off falls", change: spec(map[string]any{"backoffSeconds": int64(10), "maxBackoffSeconds": int64(9)}, "retry"), want: "must not be less than backoffSeconds"},
 		{name: "back-off under default", change: spec(int64(4), "retry", "maxBackoffSeconds"), want: "backoffSeconds (5 when unset)"},

@@ -1100,8 +1100,8 @@ spec:
                       minLength: 1
                       type: string
                       x-kubernetes-validations:
-                      - message: write host:port, such as kafka:9092, without a scheme,
-                          and one broker in each item of the list; IPv6 in brackets
+                      - message: write host:port, such as kafka:9092, one per item,
+                          without a scheme; IPv6 in brackets
                         rule: self.matches('^([a-zA-Z0-9]([a-zA-Z0-9._-]*[a-zA-Z0-9])?|[[][0-9a-fA-F:.]+[]]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')
                     maxItems: 20
                     minItems: 1
@@ -4586,15 +4586,14 @@ spec:
                       rule: self.type != 'OAUTHBEARER' || !(has(self.username) ||
                         has(self.usernameFrom) || has(self.passwordFrom))
                   bootstrapServers:
-                    description: bootstrapServers lists the brokers used to discover
-                      the cluster, one host:port in each item.
+                    description: bootstrapServers lists the initial brokers, as host:port.
                     items:
                       maxLength: 261
                       minLength: 1
                       type: string
                       x-kubernetes-validations:
-                      - message: write host:port, such as kafka:9092, without a scheme,
-                          and one broker in each item of the list; IPv6 in brackets
+                      - message: write host:port, such as kafka:9092, one per item,
+                          without a scheme; IPv6 in brackets
                         rule: self.matches('^([a-zA-Z0-9]([a-zA-Z0-9._-]*[a-zA-Z0-9])?|[[][0-9a-fA-F:.]+[]]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')
                     maxItems: 20
                     minItems: 1

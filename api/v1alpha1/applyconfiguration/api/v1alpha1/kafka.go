@@ -7,7 +7,7 @@ package v1alpha1
 //
 // Kafka configures the Kafka connection.
 type KafkaApplyConfiguration struct {
-	// bootstrapServers lists the brokers used to discover the cluster, one host:port in each item.
+	// bootstrapServers lists the initial brokers, as host:port.
 	BootstrapServers []string `json:"bootstrapServers,omitempty"`
 	// tls enables TLS to the brokers. Set it to {} for VerifyFull with the image's CA bundle.
 	// Default: no encryption.
