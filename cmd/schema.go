@@ -30,7 +30,7 @@ func addCreationFlags(c *cobra.Command, changes *schema.Changes) {
 	c.Flags().StringVar(&changes.Payload, "payload", "",
 		"the payload's type in a new table: json (keeps JSON byte for byte), jsonb, text or bytea (default: the preset's; bytea for Queue)")
 	c.Flags().BoolVar(&changes.OwnSchema, "own-schema", false,
-		"create the relayfleet_* tables in schema relayfleet, which an ORM's migrations leave alone")
+		"create the relayfleet_* tables in schema relayfleet, apart from the application's tables")
 }
 
 func newSchemaCheck() *cobra.Command {

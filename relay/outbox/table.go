@@ -13,7 +13,7 @@ import (
 )
 
 // OwnSchema is the schema of the relayfleet_* tables, unless they are in the outbox's schema. A
-// separate schema protects them from ORMs, which do not touch a schema that they do not know.
+// separate schema hides them from most ORMs, which only migrate the schemas of their models.
 const OwnSchema = "relayfleet"
 
 // Table is the name of an outbox table.

@@ -191,7 +191,8 @@ var (
 			{DetailMoved, "table {table} has been renamed or moved{movedTo}, so no new one is created: correct spec.table"},
 			{DetailCrashes, "the table relayfleet_crashes is missing for table {table}. " +
 				"If it used to exist, an ORM's migration has probably dropped it: " +
-				"run relayfleet schema apply --own-schema --role ROLE to create it in a schema that ORMs leave alone"},
+				"run relayfleet schema apply --own-schema --role ROLE to create it in schema relayfleet, " +
+				"and exclude that schema from generated migrations"},
 			{DetailJournal, "the table relayfleet_journal, which spec.delivery ExactlyOnce needs, is missing for table {table}: " +
 				"run relayfleet schema apply --delivery ExactlyOnce --role ROLE to create it, " +
 				"and add --own-schema if an ORM might drop it"},
@@ -200,7 +201,7 @@ var (
 			"Relays also need `relayfleet_crashes` and, with ExactlyOnce, `relayfleet_journal`.",
 		Action: "If the table was renamed or moved, [correct `spec.table`](../guides/tables.md#rename-a-column-or-the-table). " +
 			"Otherwise check that name and USAGE on its schema, or [create the table](../guides/tables.md). " +
-			"Make sure that your [ORM's migrations](../guides/tables.md#orm-migrations) do not drop it.",
+			"Make sure that your [ORM's migrations](../guides/writing-events.md#migrations) do not drop it.",
 		InRows: "Relays need neither `relayfleet_crashes` nor `relayfleet_journal`.",
 	})
 	PresetMismatch = define("PresetMismatch", Row{

@@ -14,7 +14,10 @@ var ownDetails = map[string][]string{
 	sqlstore.JournalTableName: {problem.DetailJournal},
 }
 
-const useOwnSchema = "schema apply --own-schema --role ROLE creates it in a schema that ORMs leave alone"
+const (
+	inOwnSchema  = "in schema relayfleet, which you should exclude from generated migrations"
+	useOwnSchema = "schema apply --own-schema --role ROLE creates it " + inOwnSchema
+)
 
 // CrashTable requires the table in which relays that claim by shard record their crashes.
 func CrashTable(f facts.Facts) []Finding {
@@ -29,7 +32,7 @@ func Journal(f facts.Facts) []Finding {
 	}
 	journal := f.Journal()
 	found := requireOwnTable(f, journal, ", which delivery ExactlyOnce needs",
-		": schema apply --delivery ExactlyOnce --role ROLE creates it, with --own-schema in a schema that ORMs leave alone")
+		": schema apply --delivery ExactlyOnce --role ROLE creates it, with --own-schema "+inOwnSchema)
 	if journal.Unlogged {
 		found = append(found, Finding{
 			Code: problem.Unlogged, Severity: Blocking, Details: ownDetails[journal.Name],
