@@ -41,10 +41,16 @@ func checkOwnerOfRunningFleet(t *testing.T) {
 	finish := s.startWriter()
 
 	s.createRoles()
+	s.requireRevokeFails("has not been transferred")
 	s.transfer()
-	s.awaitPublished() // The relays still log in as the application.
+	s.requireRevokeFails("still log in as the application")
+	s.awaitPublished()
 	s.applyWithOwner(s.code("readme/example"))
 	s.awaitRelays("transfer_relay")
+	s.mustRun("app", `CREATE TABLE other_outbox ();
+		INSERT INTO relayfleet.relayfleet_crashes VALUES ('other_outbox'::regclass, -1, false, 0, false, '', now())`)
+	s.requireRevokeFails("still owns another outbox")
+	s.mustRun("app", "DROP TABLE other_outbox")
 	s.mustRun("admin", s.code("writing/owner-revoke"))
 	s.requireProtected()
 	_, err := s.psql("app", "BEGIN; DROP TABLE outbox; ROLLBACK")
@@ -210,10 +216,11 @@ func (s *ownerShell) startWriter() (finish func()) {
 	var written []string
 	var insertErr error
 	writer.Go(func() {
-		defer conn.Close(s.t.Context())
+		uninterrupted := context.WithoutCancel(writing) // A cancelled insert may or may not commit.
+		defer conn.Close(uninterrupted)
 		for writing.Err() == nil && insertErr == nil {
 			n := strconv.Itoa(len(written))
-			_, insertErr = conn.Exec(s.t.Context(), "INSERT INTO outbox (key, payload) VALUES ($1, $2)", "order-"+n, n)
+			_, insertErr = conn.Exec(uninterrupted, "INSERT INTO outbox (key, payload) VALUES ($1, $2)", "order-"+n, n)
 			written = append(written, "order-"+n+"="+n)
 			time.Sleep(20 * time.Millisecond)
 		}
@@ -238,6 +245,13 @@ func (s *ownerShell) requireRefused(statement, message string) {
 	output, err := s.psql("app", statement)
 	require.Error(s.t, err, statement)
 	require.Contains(s.t, output, message, statement)
+}
+
+func (s *ownerShell) requireRevokeFails(message string) {
+	s.t.Helper()
+	output, err := s.psql("admin", s.code("writing/owner-revoke"))
+	require.Error(s.t, err, output)
+	require.Contains(s.t, output, message)
 }
 
 func (s *ownerShell) requireProtected() {

@@ -235,8 +235,12 @@ func TestGuideChangesTheStatusOfWaitingRows(t *testing.T) {
 	require.True(t, u.runSQLOfChangedMark(wasRight))
 	u.sql("INSERT INTO outbox (payload) VALUES ('old status')")
 
-	u.sql(code("tables/ready-default"))
-	u.sql(code("tables/ready-rows"))
+	for _, block := range []string{code("tables/ready-default"), code("tables/ready-rows")} {
+		_, err := u.db.Exec(t.Context(), block)
+		require.Error(t, err, "pasted unread, it must not guess the statuses")
+		u.sql("ROLLBACK")
+		u.sql(strings.NewReplacer("OLD_READY", "'READY'", "NEW_READY", "'PENDING'").Replace(block))
+	}
 	u.sql("INSERT INTO outbox (payload) VALUES ('new status')")
 	u.run(apply)
 	u.run(drain)
