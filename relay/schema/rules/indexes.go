@@ -42,7 +42,7 @@ func indexFinding(f facts.Facts, wanted sqlstore.Index, outdated, statements []s
 	case existing.Name == "":
 		found.Code = problem.IndexMissing
 		found.Message = fmt.Sprintf("there is no index for %s: these statements scan far more rows than they need", wanted.Serves) +
-			droppedByORM(f, "declare the index in the model, or exclude the outbox from generated migrations")
+			droppedByORM(f, "exclude the outbox from generated migrations")
 		found.Advice = "create it; writers are not blocked"
 	case !existing.Valid:
 		found.Code = problem.IndexInvalid
