@@ -104,6 +104,11 @@ func (o *Ownership) KeepEvery() time.Duration { return o.config.idleTimeout() * 
 func (o *Ownership) Keep(ctx context.Context) error {
 	o.connMu.Lock()
 	defer o.connMu.Unlock()
+	if errors.Is(ctx.Err(), context.Canceled) {
+		// The relay began to stop while the session was lent. A heartbeat would fail and end the
+		// session, on which the borrower still has to release its lock.
+		return fmt.Errorf("keep table ownership: %w", o.db.Classify(ctx.Err()))
+	}
 	if o.db.Pooling() == settings.PoolingTransaction {
 		return o.keepWithoutLocks(ctx)
 	}

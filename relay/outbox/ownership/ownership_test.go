@@ -188,6 +188,22 @@ func TestClaimFailsAfterOwnershipSessionEnds(t *testing.T) {
 	first.requireClaims()
 }
 
+// A relay can stop while Keep waits for the session. It still needs that session to tell the others
+// that it releases the wake lock.
+func TestCancelledKeepLeavesTheSessionOpen(t *testing.T) {
+	t.Parallel()
+	r := newRelay(t, database.New(t), 1, 1)
+	r.requireOwns()
+	ctx, cancel := context.WithCancel(t.Context())
+	kept := make(chan error, 1)
+	require.True(t, r.WithSession(func(*pgx.Conn) {
+		go func() { kept <- r.Keep(ctx) }()
+		cancel()
+	}))
+	require.ErrorIs(t, <-kept, context.Canceled)
+	require.True(t, r.WithSession(func(conn *pgx.Conn) { require.NoError(t, conn.Ping(t.Context())) }), "the session has ended")
+}
+
 // The pool may use up the role's connection limit while the ownership session is down.
 func TestOwnershipSessionReconnectsAtConnectionLimit(t *testing.T) {
 	t.Parallel()
