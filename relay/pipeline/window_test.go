@@ -38,6 +38,12 @@ func TestEventsAboveTheWindowTakeTurns(t *testing.T) {
 				c.Window, c.BatchSize = func() int64 { return 100 }, 1
 			})
 			store.payload = payload
+			// No two sends end at the same moment. Their workers could then both find room for a claim.
+			var sends atomic.Int64
+			f.publisher.answer = func(b event.Batch) ([]event.Outcome, error) {
+				time.Sleep(time.Nanosecond << sends.Add(1))
+				return allOfKind(b, event.Published), nil
+			}
 			f.runFor(t, time.Minute)
 			require.Len(t, store.sent, 20)
 			require.Equal(t, want, store.maxOpen, "events of %d bytes", payload)
