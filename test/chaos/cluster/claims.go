@@ -50,15 +50,13 @@ func (s *System) freezeOne(ctx context.Context, f *Fleet) (p corev1.Pod, held in
 	return pods[0], held, err
 }
 
+// freezeWithClaims freezes the relay again and again until it is caught with claimed rows. The
+// bursts run meanwhile. Each ends with large transactions that roll back, during which a fleet can
+// drain it, so a freeze after a burst may never find a claim.
 func (s *System) freezeWithClaims(ctx context.Context, f *Fleet, p corev1.Pod) (held int, err error) {
+	stop := s.keepBusy(ctx, f)
+	defer func() { err = errors.Join(err, stop()) }()
 	err = await(ctx, "pod "+p.Name+" is caught in the middle of a batch", func(ctx context.Context) (bool, string, error) {
-		waiting, err := f.aggregate(ctx, s, "count(*)", "status IN ('READY', 'INPROGRESS')")
-		if err == nil && waiting < burst/2 {
-			err = f.producer.Burst(ctx, burst)
-		}
-		if err != nil {
-			return false, "", err
-		}
 		if err := signal(p, syscall.SIGSTOP); err != nil {
 			return false, "", err
 		}
@@ -72,6 +70,26 @@ func (s *System) freezeWithClaims(ctx context.Context, f *Fleet, p corev1.Pod) (
 		return false, "it holds nothing", errors.Join(err, signal(p, syscall.SIGCONT))
 	})
 	return held, err
+}
+
+// keepBusy commits a burst whenever the fleet's backlog is small, until stop is called.
+func (s *System) keepBusy(ctx context.Context, f *Fleet) (stop func() error) {
+	ctx, cancel := context.WithCancel(ctx)
+	ended := make(chan error, 1)
+	go func() {
+		for service.Sleep(ctx, pollInterval) == nil {
+			waiting, err := f.aggregate(ctx, s, "count(*)", "status IN ('READY', 'INPROGRESS')")
+			if err == nil && waiting < burst/2 {
+				err = f.producer.Burst(ctx, burst)
+			}
+			if err != nil && ctx.Err() == nil {
+				ended <- err
+				return
+			}
+		}
+		ended <- nil
+	}()
+	return func() error { cancel(); return <-ended }
 }
 
 // awaitReclaimed waits until other relays have reclaimed the rows of a frozen relay.
