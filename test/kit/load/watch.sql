@@ -5,8 +5,10 @@
 -- other write keeps the generation and must come from the claiming client within its lease. The
 -- exception is abandoning a poison event, which happens after the lease.
 --
--- Relay sessions disable hash joins, without which these joins are quadratic.
-CREATE FUNCTION /*schema*/public.watch() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET enable_hashjoin = on AS $$
+-- These joins are quadratic as nested loops. Relay sessions disable hash joins, and a session keeps
+-- the plan of its first call, which may have had no rows.
+CREATE FUNCTION /*schema*/public.watch() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+SET enable_hashjoin = on SET enable_nestloop = off AS $$
 DECLARE
     this_client text := current_setting('application_name');
 BEGIN
@@ -21,7 +23,7 @@ BEGIN
 
     INSERT INTO /*schema*/public.stale_writes (client, was, became)
     SELECT this_client, to_jsonb(o) - 'payload', to_jsonb(n) - 'payload'
-    FROM new_rows AS n JOIN old_rows AS o USING (id) LEFT JOIN /*schema*/public.claims AS c ON c.claim_token = o.claim_token
+    FROM new_rows AS n JOIN old_rows AS o USING (id)
     WHERE NOT CASE
         WHEN n.generation <> o.generation THEN
             n.generation = o.generation + 1
@@ -32,7 +34,7 @@ BEGIN
                 ELSE false
             END
         WHEN o.status = 'INPROGRESS' AND o.lease_until > statement_timestamp() THEN
-            c.client IS NOT DISTINCT FROM this_client
+            (SELECT c.client FROM /*schema*/public.claims AS c WHERE c.claim_token = o.claim_token) IS NOT DISTINCT FROM this_client
         WHEN o.status = 'INPROGRESS' THEN
             n.status = 'FAILED' AND n.last_error LIKE 'abandoned:%'
         ELSE false
