@@ -38,7 +38,7 @@ func TestEventsAboveTheWindowTakeTurns(t *testing.T) {
 				c.Window, c.BatchSize = func() int64 { return 100 }, 1
 			})
 			store.payload = payload
-			// No two sends end at the same moment. Their workers could then both find room for a claim.
+			// Each send ends at its own moment. Otherwise two workers could both find room for a claim.
 			var sends atomic.Int64
 			f.publisher.answer = func(b event.Batch) ([]event.Outcome, error) {
 				time.Sleep(time.Nanosecond << sends.Add(1))

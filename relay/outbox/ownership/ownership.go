@@ -105,8 +105,8 @@ func (o *Ownership) Keep(ctx context.Context) error {
 	o.connMu.Lock()
 	defer o.connMu.Unlock()
 	if errors.Is(ctx.Err(), context.Canceled) {
-		// The relay began to stop while the session was lent. A heartbeat would fail and end the
-		// session, on which the borrower still has to release its lock.
+		// The relay began to stop while this call waited for WithSession. A heartbeat would fail and
+		// close the session, which the relay still needs to announce that it releases the wake lock.
 		return fmt.Errorf("keep table ownership: %w", o.db.Classify(ctx.Err()))
 	}
 	if o.db.Pooling() == settings.PoolingTransaction {

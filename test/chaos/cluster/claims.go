@@ -51,8 +51,8 @@ func (s *System) freezeOne(ctx context.Context, f *Fleet) (p corev1.Pod, held in
 }
 
 // freezeWithClaims freezes the relay again and again until it is caught with claimed rows. The
-// bursts run meanwhile. Each ends with large transactions that roll back, during which a fleet can
-// drain it, so a freeze after a burst may never find a claim.
+// bursts run in the background, because a fleet has often drained a burst by the time Burst
+// returns: its last transactions only roll back.
 func (s *System) freezeWithClaims(ctx context.Context, f *Fleet, p corev1.Pod) (held int, err error) {
 	stop := s.keepBusy(ctx, f)
 	defer func() { err = errors.Join(err, stop()) }()
