@@ -44,6 +44,8 @@ version: 1
 fleet: {namespace: shop, name: orders}
 table: {schema: public, name: outbox}
 topic: orders
+mapping: {preset: Relayfleet}
+ordering: {mode: None}
 database: {uriFile: %s, tls: {caFile: %s}}
 kafka: {bootstrapServers: ["127.0.0.1:1"]}
 `, uri, server.CAFile()), 0o600))

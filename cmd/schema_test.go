@@ -137,6 +137,8 @@ func TestSchemaFromAnEmptyDatabaseToOneThatServes(t *testing.T) {
 version: 1
 table: {schema: public, name: outbox}
 topic: orders
+mapping: {preset: Relayfleet}
+ordering: {mode: None}
 database: {uriFile: %s, tls: {caFile: %s}}
 kafka: {bootstrapServers: ["127.0.0.1:1"]}
 retention: {policy: Delete}

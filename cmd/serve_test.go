@@ -94,6 +94,7 @@ topic: orders
 database: {uriFile: /nowhere/uri}
 kafka: {bootstrapServers: ["127.0.0.1:1"]}
 mapping: {preset: Lab}
+ordering: {mode: None}
 `), 0o600))
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)

@@ -20,6 +20,7 @@ const (
 version: 1
 table: {schema: shop, name: events}
 topic: from-file
+ordering: {mode: None}
 database: {host: db, name: shop, usernameFile: /u, passwordFile: /p}
 kafka: {bootstrapServers: ["file:9092"]}
 `
@@ -133,7 +134,7 @@ func TestMissingFlagsAreNamedTogether(t *testing.T) {
 	}
 	_, err = run(t, "relay", "--config", settingsFile(t, completeFile), "--database-url", "")
 	require.ErrorContains(t, err, "--database-url is empty")
-	_, err = loadFlags(t, settingsFlags{}, "--config", settingsFile(t, "{version: 1, table: {schema: a, name: b}}"), "--database-url", madeUpURL)
+	_, err = loadFlags(t, settingsFlags{}, "--config", settingsFile(t, "{version: 2, table: {schema: a, name: b}}"), "--database-url", madeUpURL)
 	require.NoError(t, err, "only a relay needs brokers and a topic")
 }
 

@@ -53,7 +53,7 @@ func TestAMappingThatContradictsItselfIsInvalid(t *testing.T) {
 		`retention.statuses: rows with status "FAILED" are not done and must not be deleted`)
 }
 
-const validSettings = "version: 1\ntable: {schema: public, name: outbox}\ntopic: t\n" +
+const validSettings = "version: 1\ntable: {schema: public, name: outbox}\ntopic: t\nordering: {mode: None}\n" +
 	"database: {uriFile: /uri}\nkafka: {bootstrapServers: [\"kafka:9092\"]}\n"
 
 func TestValidateNamesASpaceThatSilentlyChangesAName(t *testing.T) {
@@ -89,7 +89,7 @@ func TestValidateDoesNotPrintAURIGivenAsTheFile(t *testing.T) {
 
 func TestValidateTakesTheFlagsOfARelay(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "relay.yaml")
-	require.NoError(t, os.WriteFile(file, []byte("version: 1\ntable: {schema: public, name: outbox}\n"), 0o600))
+	require.NoError(t, os.WriteFile(file, []byte("version: 2\ntable: {schema: public, name: outbox}\n"), 0o600))
 	_, err := run(t, "validate", file)
 	require.Regexp(t, `(?s)topic: is required.*database.uriFile: is required.*kafka.bootstrapServers: is required`, err)
 	t.Setenv("RELAYFLEET_DATABASE_URL", "postgres://app@127.0.0.1:1/shop")

@@ -16,7 +16,7 @@ import (
 )
 
 const secured = `
-version: 1
+version: 2
 fleet: {namespace: shop, name: orders}
 table: {schema: public, name: outbox}
 topic: orders.events

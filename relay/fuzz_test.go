@@ -12,12 +12,15 @@ import (
 
 // Settings that cannot work must be refused when the file is parsed, not later.
 func FuzzAcceptedSettingsMakeARelay(f *testing.F) {
-	const minimal = "version: 1\nfleet: {namespace: shop, name: orders}\ntable: {schema: public, name: outbox}\ntopic: orders.events\n" +
+	const minimal = "version: 2\nfleet: {namespace: shop, name: orders}\ntable: {schema: public, name: outbox}\ntopic: orders.events\n" +
 		"database: {uriFile: /uri}\nkafka: {bootstrapServers: ['kafka:9092']}\n"
 	for _, more := range []string{
-		"", "ordering: {mode: Key}", "priority: {enabled: true}", "retention: {policy: Delete}", "mapping: {preset: Token}", "mapping: {preset: Debezium}",
-		"mapping: {preset: Lab, columns: {attempts: tries}}", "topicFrom: {template: 'a.{b}'}", "topicFrom: {column: b}", "wakeUp: {mode: Notify, channel: c}",
-		"mapping: {columns: {sequence: id, failedAt: ''}, statuses: {failed: ''}}", "retention: {policy: Delete, statuses: ['4']}\nmapping: {preset: StatusCodes}",
+		"", "ordering: {mode: Table}", "retention: {policy: Keep}", "topicFrom: {template: 'a.{b}'}", "topicFrom: {column: b}",
+		"wakeUp: {mode: Notify, channel: c}", "mapping: {preset: Relayfleet}\npriority: {enabled: true}",
+		"mapping: {preset: Token}\nordering: {mode: None}", "mapping: {preset: Debezium}\nordering: {mode: Key}",
+		"mapping: {preset: Lab, columns: {attempts: tries}}\nordering: {mode: None}",
+		"mapping: {preset: Relayfleet, columns: {sequence: id, failedAt: ''}, statuses: {failed: ''}}\nordering: {mode: Key}",
+		"retention: {policy: Delete, statuses: ['4']}\nmapping: {preset: StatusCodes}\nordering: {mode: None}",
 	} {
 		f.Add([]byte(minimal + more))
 	}

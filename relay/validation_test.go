@@ -14,7 +14,7 @@ import (
 func TestParseAndOpenRejectTheSameMappings(t *testing.T) {
 	var accepted, refused int
 	rapid.Check(t, func(rt *rapid.T) {
-		s := parse(t, "")
+		s := parse(t, "mapping: {preset: Relayfleet}\nordering: {mode: None}")
 		s.Mapping = drawMapping(rt)
 		if rapid.Bool().Draw(rt, "delete") {
 			s.Retention = settings.Retention{Policy: settings.RetentionDelete, Statuses: rapid.SliceOfNDistinct(value, 1, 2, rapid.ID[string]).Draw(rt, "deletable")}

@@ -42,8 +42,9 @@ const (
 type Ordering struct {
 	// mode is None (any order), Key (an event is never published before an earlier one with
 	// the same key) or Table (or in the same partition). Key requires a key
-	// column, and Table requires claims by shard. Default: Key with claims by shard and a key
-	// column, otherwise None.
+	// column, and Table requires claims by shard. With claims in rows you must choose: Key lets a
+	// scheduled, retried or FAILED event hold up its key, and None lets a key's events overtake each
+	// other. Default: Key with claims by shard; None without a key column or with priority.
 	// +kubebuilder:validation:Enum=None;Key;Table
 	// +optional
 	Mode string `json:"mode,omitempty"`

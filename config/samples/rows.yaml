@@ -10,6 +10,8 @@ spec:
   topic: orders.events
   mapping:
     preset: Relayfleet
+  ordering:
+    mode: Key  # or None, so that a scheduled event does not hold up its key
   database:
     uriFrom:
       secretKeyRef:

@@ -9,6 +9,8 @@ spec:
   topic: deliveries
   mapping:
     preset: Token
+  ordering:
+    mode: None  # Key needs a rising number in mapping.columns.sequence
   database:
     uriFrom:
       secretKeyRef:

@@ -11,7 +11,7 @@ import (
 // controllers/suite/crd_offline_test.go compares the verdicts with those of an API server.
 
 const (
-	fleet = `apiVersion: outbox.relayfleet.io/v1alpha1
+	fleet = `apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders
@@ -64,9 +64,9 @@ func TestAllProblemsAreNamedAtOnce(t *testing.T) {
 
 func TestSettingsAreCheckedWithThePresetOfTheVersion(t *testing.T) {
 	const exactlyOnce = "  delivery: ExactlyOnce\n"
-	_, err := Check(t.Context(), []byte(changed("v1alpha1", "v1beta1")+exactlyOnce))
+	_, err := Check(t.Context(), []byte(fleet+exactlyOnce))
 	require.NoError(t, err)
-	_, err = Check(t.Context(), []byte(fleet+exactlyOnce+"  batchSize: 10001\n"))
+	_, err = Check(t.Context(), []byte(changed("v1beta1", "v1alpha1")+exactlyOnce+"  batchSize: 10001\n  ordering: {mode: None}\n"))
 	require.Regexp(t, `^OutboxRelay orders: spec.batchSize: .*\nOutboxRelay orders: spec.delivery: ExactlyOnce needs claims by shard.*$`, err)
 }
 
@@ -78,7 +78,7 @@ func TestMistakesAreNamedWithoutValues(t *testing.T) {
 		fleet + "---\n" + changed("orders\nspec", "[\nspec"):          "the document at line 12: invalid YAML: line 1",
 		changed("name: orders", "labels: {version: 1}"):               "metadata.labels: has a number instead of a string",
 		fleet + "---\n" + fleet + configMap:                           "--- missing",
-		changed("v1alpha1", "v1"):                                     "apiVersion: write outbox.relayfleet.io/v1beta1",
+		changed("v1beta1", "v1"):                                      "apiVersion: write outbox.relayfleet.io/v1beta1",
 		changed("outbox.relayfleet.io", "relayfleet.io"):              "apiVersion: write",
 		changed("OutboxRelay", "Outboxrelay"):                         "kind: write OutboxRelay",
 		changed("  topic", "\ttopic"):                                 "line 7: has a tab",
@@ -97,11 +97,11 @@ func TestMistakesAreNamedWithoutValues(t *testing.T) {
 }
 
 func TestTableOrderNeedsClaimsByShardInBothVersions(t *testing.T) {
-	beta := changed("v1alpha1", "v1beta1")
+	alpha, beta := changed("v1beta1", "v1alpha1"), fleet
 	for file, isByShard := range map[string]bool{
-		fleet:                                    false,
+		alpha:                                    false,
 		beta:                                     true,
-		fleet + "  mapping: {preset: Queue}\n":   true,
+		alpha + "  mapping: {preset: Queue}\n":   true,
 		beta + "  mapping: {preset: Debezium}\n": false,
 		beta + "  mapping: {preset: Debezium, columns: {status: ''}}\n": true,
 		beta + "  mapping: {columns: {key: ''}}\n":                      true,
@@ -113,4 +113,9 @@ func TestTableOrderNeedsClaimsByShardInBothVersions(t *testing.T) {
 			require.ErrorContains(t, err, "ordering mode Table needs claims by shard", file)
 		}
 	}
+}
+
+func TestMissingOrderOfClaimsInRowsIsNamedOnce(t *testing.T) {
+	_, err := Check(t.Context(), []byte(fleet+"  mapping: {preset: Relayfleet}\n"))
+	require.Regexp(t, `^OutboxRelay orders: spec.ordering.mode: is required with claims in rows: write Key .* or None .*$`, err)
 }

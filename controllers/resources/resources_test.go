@@ -31,7 +31,7 @@ func relay(change func(*v1alpha1.OutboxRelay)) *v1alpha1.OutboxRelay {
 			Annotations: map[string]string{"example.com/team": "checkout"}, Labels: map[string]string{"team": "checkout"},
 		},
 		Spec: v1alpha1.OutboxRelaySpec{
-			Table: "outbox", Topic: "orders.events",
+			Table: "outbox", Topic: "orders.events", Ordering: v1alpha1.Ordering{Mode: v1alpha1.OrderingNone},
 			Database: v1alpha1.Database{URIFrom: v1alpha1.SecretSource{
 				SecretKeyRef: v1alpha1.KeyReference{Name: "orders-db-app", Key: "uri"},
 			}},

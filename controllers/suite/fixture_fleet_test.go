@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -38,6 +39,9 @@ func (f *fixture) outbox(change ...func(*v1alpha1.OutboxRelay)) *v1alpha1.Outbox
 	}
 	for _, c := range change {
 		c(o)
+	}
+	if !o.Spec.ByShard() && !o.Spec.Priority.Enabled {
+		o.Spec.Ordering.Mode = cmp.Or(o.Spec.Ordering.Mode, v1alpha1.OrderingNone)
 	}
 	return o
 }

@@ -71,7 +71,7 @@ func presetMistakes(t *testing.T) []invalid {
 	return []invalid{
 		{name: "no fence", change: spec(object("generation", "", "claimToken", ""), "mapping", "columns"), want: "mapping.columns: map generation or claimToken"},
 		{name: "filter on a written column", change: spec(object("column", "attempts", "values", []any{"0"}), "mapping", "filter"), want: "mapping.filter.column: "},
-		{name: "onFailed without order", change: spec(object("onFailed", "Skip"), "ordering"), want: "ordering.onFailed: is only for ordering.mode Key"},
+		{name: "onFailed without order", change: spec(object("mode", "None", "onFailed", "Skip"), "ordering"), want: "ordering.onFailed: is only for ordering.mode Key"},
 		{name: "priority without a column", change: both(spec("Lab", "mapping", "preset"), spec(object("enabled", true), "priority")), want: "priority.enabled: needs a column"},
 		{name: "order without a sequence", change: both(spec(object("mode", "Key"), "ordering"), spec("Token", "mapping", "preset")), want: "ordering.mode: Key needs a number that rises"},
 		{name: "window without delete", change: spec(object("sentSeconds", int64(3600)), "retention"), want: "retention: sentSeconds and statuses are only for policy Delete"},

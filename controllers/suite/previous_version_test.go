@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -62,6 +63,15 @@ func TestFleetsOfPreviousVersionAreUpgraded(t *testing.T) {
 	require.Len(t, before, 4)
 	f.startOperator()
 	seen := f.rollOut(everyFleetStarts)
+
+	// These fleets claim in rows and name no order. They keep their relays, and take edits, until
+	// their owner has chosen one.
+	f.waitForText(v1alpha1.ConditionStalled, conditions.ReasonSettingsInvalid, "ordering.mode: is required with claims in rows")
+	f.edit("orders", func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.CatchUpSeconds = 200 })
+	require.Equal(t, previousImage, image(f.deployment().Spec))
+	for _, name := range []string{"asleep", "orders", "pinned"} {
+		f.edit(name, func(s *v1alpha1.OutboxRelaySpec) { s.Ordering.Mode = v1alpha1.OrderingNone })
+	}
 
 	for _, old := range before {
 		wanted := image(old.Spec) // It is pinned.

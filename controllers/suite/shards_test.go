@@ -50,7 +50,7 @@ func TestFleetHasNoMoreRelaysThanShards(t *testing.T) {
 	f.waitFor(v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, conditions.ReasonWithinLimits)
 
 	f.change(func(s *v1alpha1.OutboxRelaySpec) {
-		s.Mapping.Preset, s.Replicas = v1alpha1.PresetRelayfleet, new(int32(50))
+		s.Mapping.Preset, s.Ordering.Mode, s.Replicas = v1alpha1.PresetRelayfleet, v1alpha1.OrderingNone, new(int32(50))
 	})
 	f.waitForDesired(50)
 }

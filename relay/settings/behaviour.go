@@ -16,8 +16,9 @@ const (
 // Ordering says in which order events are published.
 type Ordering struct {
 	// Mode is the ordering mode. Key publishes the events of each key in order. Table publishes all
-	// events of a partition in order, and requires claims by shard. Default: Key with claims by shard
-	// and a key column, otherwise None.
+	// events of a partition in order, and requires claims by shard. With claims in rows you must
+	// choose Key or None. Default: Key with claims by shard; None without a key column or with
+	// priority.
 	Mode OrderingMode `json:"mode,omitempty"`
 	// OnFailed decides whether a FAILED event blocks later events: those with the same key in mode
 	// Key, and all in mode Table. It requires one of these modes. Default: Halt.
@@ -34,8 +35,7 @@ func (o Ordering) OrdersTable() bool { return o.Mode == OrderTable }
 type OrderingMode string
 
 const (
-	// OrderNone publishes in any order. It is the default with claims in rows, or without a key
-	// column.
+	// OrderNone publishes in any order. It is the default without a key column, or with priorities.
 	OrderNone OrderingMode = "None"
 	// OrderKey publishes the events of each key in order. Only a duplicate can arrive after a later
 	// event of its key.

@@ -36,13 +36,10 @@ func (s Settings) withDefaults() Settings {
 	if s.Mapping.ByShard() {
 		setDefault(&s.BatchSize, defaultShardBatchSize)
 		setDefault(&s.Retention.Policy, RetentionDelete)
-		if s.TableMapping().Key != "" {
-			setDefault(&s.Ordering.Mode, OrderKey)
-		}
 	}
 	setDefault(&s.BatchSize, defaultBatchSize)
 	setDefault(&s.Delivery, AtLeastOnce)
-	setDefault(&s.Ordering.Mode, OrderNone)
+	setDefault(&s.Ordering.Mode, s.defaultOrder())
 	if s.Ordering.IsOn() {
 		setDefault(&s.Ordering.OnFailed, Halt)
 	}
@@ -66,6 +63,19 @@ func (s Settings) withDefaults() Settings {
 		s.Retry.MaxAgeSeconds = new(defaultMaxAgeSeconds)
 	}
 	return s
+}
+
+// defaultOrder is empty where the user has to choose. With claims in rows, None would reorder a
+// key's events, and Key would let a scheduled event hold up its key.
+func (s Settings) defaultOrder() OrderingMode {
+	switch {
+	case s.TableMapping().Key == "" || s.Priority.Enabled:
+		return OrderNone
+	case s.Mapping.ByShard():
+		return OrderKey
+	default:
+		return ""
+	}
 }
 
 // WithDefaults fills in unset values.

@@ -8,7 +8,7 @@ import (
 )
 
 func TestManifestsAsUsersHaveThem(t *testing.T) {
-	const inPod = `{version: 1, fleet: {namespace: shop, name: orders}, database: {uriFile: /uri}, kafka: {bootstrapServers: ["k:1"]}}`
+	const inPod = `{version: 2, fleet: {namespace: shop, name: orders}, database: {uriFile: /uri}, kafka: {bootstrapServers: ["k:1"]}}`
 	const orders = `{apiVersion: outbox.relayfleet.io/v1beta1, kind: OutboxRelay, metadata: {name: orders, generation: 2}, status: {},
   spec: {table: app.events, topic: edited, kafka: {partitioner: CRC32}, mapping: {columns: {key: sku}}}}`
 	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(orders) }

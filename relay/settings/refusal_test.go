@@ -10,7 +10,7 @@ import (
 func TestRefusalNamesUnsupportedKeys(t *testing.T) {
 	t.Parallel()
 	const head = `
-version: 1
+version: 2
 fleet: {namespace: shop, name: orders, uid: u-1}
 table: {schema: public, name: outbox}
 topic: orders
@@ -33,7 +33,7 @@ kafka: {bootstrapServers: ["kafka:9092"]}
 			t.Parallel()
 			data := []byte(head + tc.more)
 			if name == "a version of file" {
-				data = []byte("version: 3" + head[len("\nversion: 1"):])
+				data = []byte("version: 3" + head[len("\nversion: 2"):])
 			}
 			_, err := Parse(data)
 			require.Error(t, err)

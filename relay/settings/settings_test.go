@@ -9,7 +9,7 @@ import (
 )
 
 const minimal = `
-version: 1
+version: 2
 fleet: {namespace: shop, name: orders, uid: 0b1f}
 table: {schema: public, name: outbox}
 topic: orders.events
@@ -17,11 +17,19 @@ database: {uriFile: /etc/relayfleet/database/uri}
 kafka: {bootstrapServers: ["kafka:9092"]}
 `
 
+// rowsWith returns settings with claims in rows, and these keys in their mapping.
+func rowsWith(mapping string) string {
+	return minimal + "ordering: {mode: None}\nmapping: {preset: Relayfleet, " + mapping + "}\n"
+}
+
+var minimalRows = rowsWith("")
+
 func TestUnsetMeansTheDocumentedDefault(t *testing.T) {
 	s, err := Parse([]byte(minimal))
 	require.NoError(t, err)
 	require.Equal(t, 30*time.Second, s.Lease())
-	require.Equal(t, 500, s.BatchSize)
+	require.Equal(t, 1000, s.BatchSize)
+	require.Equal(t, 500, parsed(t, minimalRows).BatchSize)
 	require.Equal(t, TLSVerifyFull, s.Database.TLS.Mode)
 	require.Equal(t, 10, s.Retry.MaxAttempts)
 	require.Equal(t, 5*time.Second, s.Retry.Backoff())
@@ -68,7 +76,7 @@ retry: {maxAttempts: -1, backoffSeconds: 10, maxBackoffSeconds: 5}
 func TestRenderedSettingsAreReadBackAndOnlySetKeysAreWritten(t *testing.T) {
 	s := Settings{
 		Fleet: Fleet{Namespace: "shop", Name: "orders", UID: "0b1f"}, Table: Table{Schema: "public", Name: "outbox"}, Topic: "orders",
-		Database: Database{URIFile: "/uri"}, Kafka: Kafka{BootstrapServers: []string{"kafka:9092"}},
+		Mapping: Mapping{Preset: PresetQueue}, Database: Database{URIFile: "/uri"}, Kafka: Kafka{BootstrapServers: []string{"kafka:9092"}},
 	}
 	data, err := Render(s)
 	require.NoError(t, err)

@@ -22,22 +22,35 @@ func parsed(t *testing.T, file string) Settings {
 
 func TestOrderingDefaultsByShard(t *testing.T) {
 	for file, want := range map[string]Ordering{
-		minimal:      {Mode: OrderNone},
-		minimalQueue: {OrderKey, Halt},
-		minimal + "mapping: {columns: {status: ''}}": {OrderKey, Halt},
-		minimalQueue + "ordering: {onFailed: Skip}":  {OrderKey, Skip},
-		minimalQueue + "ordering: {mode: None}":      {Mode: OrderNone},
-		queueWith("columns: {key: ''}"):              {Mode: OrderNone},
+		minimal: {OrderKey, Halt},
+		minimal + "mapping: {preset: Relayfleet, columns: {status: ''}}": {OrderKey, Halt},
+		minimalQueue + "ordering: {onFailed: Skip}":                      {OrderKey, Skip},
+		minimalQueue + "ordering: {mode: None}":                          {Mode: OrderNone},
+		queueWith("columns: {key: ''}"):                                  {Mode: OrderNone},
 	} {
 		require.Equal(t, want, parsed(t, file).Ordering, file)
 	}
 }
 
+func TestClaimsInRowsHaveNoDefaultOrderForAKey(t *testing.T) {
+	for _, name := range Presets() {
+		if Preset(name) == PresetQueue {
+			continue
+		}
+		for _, more := range []string{"", "priority: {enabled: false}", "ordering: {onFailed: Skip}"} {
+			_, err := Parse([]byte(minimal + "mapping: {preset: " + name + "}\n" + more))
+			require.Regexp(t, `^settings: ordering.mode: is required .* Key .* holds up its key, or None .* overtake each other$`, err, name)
+		}
+		require.Equal(t, OrderNone, parsed(t, minimal+"mapping: {preset: "+name+", columns: {key: ''}}").Ordering.Mode, name)
+	}
+	require.Equal(t, OrderNone, parsed(t, minimal+"mapping: {preset: Relayfleet}\npriority: {enabled: true}").Ordering.Mode)
+}
+
 func TestRetentionDefaultsByShard(t *testing.T) {
 	for file, want := range map[string]Retention{
-		minimal:                                 {Policy: RetentionKeep},
-		minimal + "retention: {policy: Delete}": {Policy: RetentionDelete, SentSeconds: 604800},
-		minimalQueue:                            {Policy: RetentionDelete},
+		minimalRows: {Policy: RetentionKeep},
+		minimalRows + "retention: {policy: Delete}": {Policy: RetentionDelete, SentSeconds: 604800},
+		minimalQueue: {Policy: RetentionDelete},
 		minimalQueue + "retention: {policy: Delete}":  {Policy: RetentionDelete},
 		minimalQueue + "retention: {sentSeconds: 60}": {Policy: RetentionDelete, SentSeconds: 60},
 		minimalQueue + "retention: {policy: Keep}":    {Policy: RetentionKeep},
@@ -49,7 +62,7 @@ func TestRetentionDefaultsByShard(t *testing.T) {
 func TestEmptyStatusClaimsByShardWithEveryPreset(t *testing.T) {
 	for _, name := range Presets() {
 		preset := Preset(name).Mapping()
-		require.Equal(t, name == "Queue", parsed(t, minimal+"mapping: {preset: "+name+"}").TableMapping().ByShard(), name)
+		require.Equal(t, name == "Queue", parsed(t, minimal+"ordering: {mode: None}\nmapping: {preset: "+name+"}").TableMapping().ByShard(), name)
 
 		rendered, err := Render(parsed(t, minimal+"mapping: {preset: "+name+", columns: {status: '', sequence: seq, sentAt: done}}"))
 		require.NoError(t, err)

@@ -10,7 +10,7 @@ import (
 // Fleets with preset Debezium may have a topic that they do not use. Published rows are deleted, so
 // giving that topic a meaning would lose their events.
 func TestOnlyATemplateGivesPresetDebeziumAConstantTopic(t *testing.T) {
-	const base = "version: 2\ntable: {schema: public, name: outbox}\ndatabase: {uriFile: /uri}\nkafka: {bootstrapServers: ['kafka:9092']}\n"
+	const base = "version: 2\nordering: {mode: None}\ntable: {schema: public, name: outbox}\ndatabase: {uriFile: /uri}\nkafka: {bootstrapServers: ['kafka:9092']}\n"
 	for keys, want := range map[string][2]string{
 		"topic: orders; mapping: {preset: Debezium}":                             {"orders", "outbox.event.{aggregatetype}"},
 		"topic: orders; mapping: {preset: Debezium, columns: {topic: ''}}":       {"orders", "outbox.event.{aggregatetype}"},

@@ -150,19 +150,7 @@ func (p *problems) behaviour(s Settings, m TableMapping) {
 	p.check(s.Delivery != ExactlyOnce || m.ByShard(), "delivery",
 		"ExactlyOnce needs claims by shard, because the next owner of a shard repeats its unfinished batch: "+
 			"use a table without a status column, such as preset Queue, or leave delivery out")
-	oneOf(p, "ordering.mode", s.Ordering.Mode, OrderNone, OrderKey, OrderTable)
-	if s.Ordering.IsOn() {
-		oneOf(p, "ordering.onFailed", s.Ordering.OnFailed, Halt, Skip)
-	} else {
-		p.check(s.Ordering.OnFailed == "", "ordering.onFailed", "is only for ordering.mode Key or Table")
-	}
-	if !m.ByShard() {
-		p.check(s.Ordering.Mode != OrderKey || s.Mapping.hasRisingColumn(), "ordering.mode",
-			"Key needs a number that rises with every insert: map mapping.columns.sequence")
-		p.check(!s.Ordering.OrdersTable(), "ordering.mode",
-			"Table needs claims by shard, because one relay must own all rows: "+
-				"use a table without a status column, such as preset Queue, or choose Key")
-	}
+	p.ordering(s, m)
 	if s.Priority.Enabled {
 		between(p, "priority.oldestPercent", s.Priority.OldestPercent, 1, 50)
 	} else {
@@ -177,6 +165,30 @@ func (p *problems) behaviour(s Settings, m TableMapping) {
 			"Notify contradicts database.pooling Transaction: such a pooler does not forward notifications")
 	} else {
 		p.check(s.WakeUp.Channel == "", "wakeUp.channel", "is only for wakeUp.mode Notify")
+	}
+}
+
+// chooseOrder asks for ordering.mode where it has no default. The CRD has the same text.
+const chooseOrder = "is required with claims in rows: write Key to keep each key's events in order, " +
+	"although a scheduled, retried or FAILED event then holds up its key, or None to let them overtake each other"
+
+func (p *problems) ordering(s Settings, m TableMapping) {
+	if s.Ordering.Mode == "" {
+		p.check(false, "ordering.mode", chooseOrder)
+		return
+	}
+	oneOf(p, "ordering.mode", s.Ordering.Mode, OrderNone, OrderKey, OrderTable)
+	if s.Ordering.IsOn() {
+		oneOf(p, "ordering.onFailed", s.Ordering.OnFailed, Halt, Skip)
+	} else {
+		p.check(s.Ordering.OnFailed == "", "ordering.onFailed", "is only for ordering.mode Key or Table")
+	}
+	if !m.ByShard() {
+		p.check(s.Ordering.Mode != OrderKey || s.Mapping.hasRisingColumn(), "ordering.mode",
+			"Key needs a number that rises with every insert: map mapping.columns.sequence")
+		p.check(!s.Ordering.OrdersTable(), "ordering.mode",
+			"Table needs claims by shard, because one relay must own all rows: "+
+				"use a table without a status column, such as preset Queue, or choose Key")
 	}
 }
 

@@ -34,7 +34,7 @@ func TestOptionsFromEnvironment(t *testing.T) {
 
 func TestUserTableOptions(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "relay.yaml")
-	require.NoError(t, os.WriteFile(file, []byte("topic: a\nmapping: {preset: Lab}\nkafka: {bootstrapServers: [x:1]}\n"), 0o600))
+	require.NoError(t, os.WriteFile(file, []byte("topic: a\nmapping: {preset: Lab}\nordering: {mode: None}\nkafka: {bootstrapServers: [x:1]}\n"), 0o600))
 	t.Setenv("BENCH_SETTINGS", file)
 	t.Setenv("BENCH_URI_FILE", "/secret/uri")
 	t.Setenv("BENCH_TABLE", "shop.events")

@@ -66,7 +66,7 @@ type mode struct {
 }
 
 var modes = []mode{
-	{name: "any order"},
+	{name: "any order", ordering: settings.Ordering{Mode: settings.OrderNone}},
 	{
 		name: "by key", order: sqlstore.Order{ByKey: true, Halt: true},
 		ordering: settings.Ordering{Mode: settings.OrderKey, OnFailed: settings.Halt},

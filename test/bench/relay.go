@@ -74,7 +74,10 @@ func newRelayProcess(ctx context.Context, dir string, buildFlags ...string) (*re
 	binary := filepath.Join(dir, "relayfleet")
 	build := slices.Concat([]string{"go", "build", "-o", binary, relays.WithoutManager}, buildFlags, []string{"github.com/relayfleet/relayfleet"})
 	err := service.Run(ctx, nil, "", nil, build...)
-	return &relayProcess{binary: binary, title: rowsName, table: outboxTable}, err
+	return &relayProcess{
+		binary: binary, title: rowsName, table: outboxTable,
+		mapping: settings.Mapping{Preset: settings.PresetRelayfleet}, ordering: settings.Ordering{Mode: settings.OrderNone},
+	}, err
 }
 
 // byShard returns another relay of the same binary, with preset Queue.

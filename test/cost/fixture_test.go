@@ -75,6 +75,9 @@ func newFixtureWithoutTable(t *testing.T, server *pgserver.Server, b budget) *fi
 		Database: f.Config().Database, Kafka: settings.Kafka{BootstrapServers: f.broker.ListenAddrs()},
 		LeaseDurationSeconds: 300, // The drain holds its batches for a while.
 	}
+	if !f.settings.Mapping.ByShard() {
+		f.settings.Ordering.Mode = settings.OrderNone
+	}
 	return f
 }
 

@@ -115,6 +115,7 @@ func (r Recording) settings(t *testing.T, server *pgserver.Server, cluster *kafk
 	s := settings.Settings{
 		Fleet: settings.Fleet{Namespace: "shop", Name: r.Name, UID: "uid"}, Table: settings.Table(r.Table()),
 		Mapping:  settings.Mapping{Preset: settings.PresetDebezium},
+		Ordering: settings.Ordering{Mode: settings.OrderNone},
 		Database: settings.Database{URIFile: file, TLS: settings.TLS{CAFile: server.CAFile()}},
 		Kafka:    settings.Kafka{BootstrapServers: cluster.Addresses()},
 	}

@@ -49,6 +49,7 @@ metadata: {name: orders, namespace: %[1]s}
 spec:
   table: %[4]s
   topic: %[1]s
+  ordering: {mode: None}
   database:
     uriFrom: {secretKeyRef: {name: db, key: %[5]s}}
     tls: {caFrom: {secretKeyRef: {name: db, key: ca.crt}}}

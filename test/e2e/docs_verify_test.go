@@ -48,9 +48,9 @@ func TestDocsInRows(t *testing.T) {
 	s.inRows = true
 	s.replace("Queue", "Relayfleet", "ExactlyOnce", "AtLeastOnce", "failed_at IS NOT NULL AND sent_at IS NULL", "status = 'FAILED'")
 	// The examples of a resource and of a settings file leave out the default preset.
-	const preset = "mapping: {preset: Relayfleet}\n"
-	s.replace("\n  table: public.outbox\n", "\n  "+preset+"  table: public.outbox\n",
-		"\ntable: {schema: public, name: outbox}\n", "\n"+preset+"table: {schema: public, name: outbox}\n")
+	const preset, order = "mapping: {preset: Relayfleet}\n", "ordering: {mode: None}\n"
+	s.replace("\n  table: public.outbox\n", "\n  "+preset+"  "+order+"  table: public.outbox\n",
+		"\ntable: {schema: public, name: outbox}\n", "\n"+preset+order+"table: {schema: public, name: outbox}\n")
 	require.Contains(t, s.sample(), preset)
 	require.Contains(t, s.code("standalone/settings"), preset)
 	s.prepareQuickstart("inrows")

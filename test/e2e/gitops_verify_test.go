@@ -169,7 +169,7 @@ func (g gitOps) storedFleetsMoveToV1beta1() {
 	commit := func(changes ...string) {
 		manifests := map[string]string{}
 		for _, name := range gitOpsTools {
-			manifests[name] = strings.NewReplacer(changes...).Replace(fmt.Sprintf(gitFleet, name, testStack.PodBrokers[0], "table: in_rows\n  topic: "+name))
+			manifests[name] = strings.NewReplacer(changes...).Replace(fmt.Sprintf(gitFleet, name, testStack.PodBrokers[0], "table: in_rows\n  ordering: {mode: None}\n  topic: "+name))
 		}
 		g.commit(g.t, manifests)
 	}

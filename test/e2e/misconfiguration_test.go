@@ -57,6 +57,7 @@ metadata: {name: orders, namespace: %[1]s}
 spec:
   table: outbox
   topic: %[1]s
+  ordering: {mode: None}
   leaseDurationSeconds: 10
   database:
     uriFrom: {secretKeyRef: {name: db-app, key: uri}}

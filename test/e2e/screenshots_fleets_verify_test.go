@@ -39,6 +39,7 @@ spec:
   table: public.outbox
   topic: %[2]s.events
   mapping: {preset: %[6]s}
+  ordering: {mode: %[7]s}
   batchSize: 50
   database:
     uriFrom: {secretKeyRef: {name: %[2]s-db, key: uri}}
@@ -83,8 +84,12 @@ func startFleetOfPreset(t *testing.T, namespace, name, preset string) *exampleFl
 	createOutbox(t, f.pool, preset, name)
 	_ = testStack.Admin().DeleteTopic(t.Context(), name+".events") // It may be there from an earlier run.
 	require.NoError(t, testStack.Admin().CreateTopic(t.Context(), admin.Topic{Name: name + ".events", Partitions: 3, Replicas: 1}))
+	ordering := "None"
+	if preset == "Queue" {
+		ordering = "Key"
+	}
 	require.NoError(t, testStack.Kubectl.Apply(t.Context(),
-		fmt.Sprintf(exampleManifests, namespace, name, database.PodURL, database.CA, strings.Join(testStack.PodBrokers, ", "), preset)))
+		fmt.Sprintf(exampleManifests, namespace, name, database.PodURL, database.CA, strings.Join(testStack.PodBrokers, ", "), preset, ordering)))
 
 	var writing sync.WaitGroup
 	writing.Go(func() { f.write(t.Context(), t) })

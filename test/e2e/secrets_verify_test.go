@@ -89,6 +89,7 @@ metadata: {name: orders, namespace: %[1]s}
 spec:
   table: outbox
   topic: %[1]s
+  ordering: {mode: None}
   database:
     uriFrom: {secretKeyRef: {name: first, key: uri}}
     tls: {caFrom: {secretKeyRef: {name: first, key: ca.crt}}}
@@ -100,6 +101,7 @@ metadata: {name: passwords, namespace: %[1]s}
 spec:
   table: passwords
   topic: %[1]s
+  ordering: {mode: None}
   database: {uriFrom: {secretKeyRef: {name: first, key: uri}}}
   kafka:
     bootstrapServers: [%[2]q]
@@ -111,6 +113,7 @@ metadata: {name: tokens, namespace: %[1]s}
 spec:
   table: tokens
   topic: %[1]s
+  ordering: {mode: None}
   database: {uriFrom: {secretKeyRef: {name: first, key: uri}}}
   kafka:
     bootstrapServers: [%[2]q]

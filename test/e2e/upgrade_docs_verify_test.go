@@ -91,7 +91,9 @@ type upgradeRun struct {
 }
 
 // firstFleets has the part of each spec that differs.
-var firstFleets = map[string]string{"plain": "", "pinned": "image: " + firstImage, "ordered": "ordering: {mode: Key}"}
+var firstFleets = map[string]string{
+	"plain": "ordering: {mode: None}", "pinned": "ordering: {mode: None}\n  image: " + firstImage, "ordered": "ordering: {mode: Key}",
+}
 
 // installVersion installs the operator from the folder of buildVersion.
 func installVersion(t *testing.T, source, image, namespace string) *upgradeRun {

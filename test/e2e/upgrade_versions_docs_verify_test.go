@@ -30,7 +30,7 @@ func TestUpgradeFromJournalVersion(t *testing.T) {
 	for name, spec := range map[string]string{"plain": "", "pinned": pin, "pinned-with-preset": pin + "\n  mapping: {preset: Relayfleet}"} {
 		s := newShop(t, "journal_"+strings.ReplaceAll(name, "-", "_"), load.NewTables)
 		s.exec(t, u.bash(fmt.Sprintf("'%s/bin/relayfleet' schema print --preset Relayfleet --role %s", source, s.relayRole()), ""))
-		u.shops[name], u.finishers = s, append(u.finishers, u.startFleet(name, s, spec))
+		u.shops[name], u.finishers = s, append(u.finishers, u.startFleet(name, s, "ordering: {mode: None}\n  "+spec))
 	}
 	u.awaitFleets(journalImage)
 

@@ -179,7 +179,7 @@ func (f *scaleTest) grow(t *testing.T, size int) {
 		o := &v1alpha1.OutboxRelay{
 			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: fmt.Sprintf("orders-%04d", i)},
 			Spec: v1alpha1.OutboxRelaySpec{
-				Table: "outbox", Topic: "orders",
+				Table: "outbox", Topic: "orders", Ordering: v1alpha1.Ordering{Mode: v1alpha1.OrderingNone},
 				Database: v1alpha1.Database{URIFrom: v1alpha1.SecretSource{SecretKeyRef: v1alpha1.KeyReference{Name: "database", Key: "uri"}}},
 				Kafka:    v1alpha1.Kafka{BootstrapServers: []string{"kafka:9092"}},
 				// Decided at the first report that asks for it, and back soon after.

@@ -120,7 +120,7 @@ func TestPrintedDDLIsWhatCreateMakes(t *testing.T) {
 			further: []string{"route"},
 		},
 		"a column that the preset's table has": {
-			lines: []string{publicOutbox, "mapping: {preset: Debezium}", "cloudEvents: {source: /shop, typeFrom: {column: type}}"},
+			lines: []string{publicOutbox, "mapping: {preset: Debezium}", "ordering: {mode: None}", "cloudEvents: {source: /shop, typeFrom: {column: type}}"},
 		},
 	}, "every further column") {
 		t.Run(name, func(t *testing.T) {

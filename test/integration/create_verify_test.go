@@ -19,7 +19,7 @@ import (
 func TestTableOfAnotherPresetIsNeitherServedNorAltered(t *testing.T) {
 	t.Parallel()
 	f := newBareFleet(t, false)
-	f.configure(publicOutbox, "mapping: {preset: Relayfleet}")
+	f.configure(publicOutbox, "mapping: {preset: Relayfleet}", "ordering: {mode: None}")
 	f.run("provision --create-table --create-topic")
 	before := f.catalog()
 

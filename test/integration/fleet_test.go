@@ -82,9 +82,6 @@ func newFleetOf(t *testing.T, server *pgserver.Server, preset settings.Preset) *
 		"GRANT CONNECT ON DATABASE " + f.Name + " TO " + f.Role)
 	require.NoError(t, f.CreateTables(t.Context()))
 	f.createTopic()
-	if preset == settings.PresetRelayfleet { // That is the default of version 1 settings.
-		f.Settings.Mapping.Preset = ""
-	}
 	f.Settings.Database = settings.Database{URIFile: filepath.Join(f.Dir, "uri"), TLS: settings.TLS{CAFile: filepath.Join(f.Dir, "ca.crt")}}
 	f.write("uri", f.uri())
 	f.write("ca.crt", read(t, server.CAFile()))

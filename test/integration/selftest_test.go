@@ -193,7 +193,7 @@ func TestSelftestPassesWithoutOpeningTheFleetsTables(t *testing.T) {
 	})
 	// None of these settings fits the scratch table, and the registry has no schema.
 	f.useRegistry()
-	f.Settings.Mapping = settings.Mapping{Preset: settings.PresetDebezium}
+	f.Settings.Mapping, f.Settings.Ordering.Mode = settings.Mapping{Preset: settings.PresetDebezium}, settings.OrderNone
 	f.Settings.Delivery, f.Settings.MaxEventsPerSecond = settings.AtLeastOnce, 1
 	f.Settings.Encoding = settings.Encoding{Key: settings.KeyAvro, Value: settings.ValueAvroString}
 	f.Settings.WakeUp = settings.WakeUp{Mode: settings.WakeUpNotify, Channel: "orders"}

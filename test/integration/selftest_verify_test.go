@@ -46,6 +46,7 @@ func TestSelftestRefusesBeforeItMakesAnything(t *testing.T) {
 	refusesWith(named, func(s *settings.Settings) { s.Destination.Replaces.Topic = f.scratch })
 	refusesWith("needs a session", func(s *settings.Settings) {
 		s.Mapping.Preset, s.Delivery, s.Database.Pooling = settings.PresetRelayfleet, settings.AtLeastOnce, settings.PoolingTransaction
+		s.Ordering.Mode = settings.OrderNone
 	})
 
 	refuses(`role "`+f.Role+`" lacks CREATE on database "`+f.Name+`"`, "--owner-uri-file=")

@@ -46,7 +46,7 @@ type changedFleet struct {
 }
 
 func byStatuses(statuses string) string {
-	return "mapping: {preset: Relayfleet, columns: {status: phase, nextAttemptAt: due_at, attempts: tries}, statuses: {" + statuses + "}}"
+	return "ordering: {mode: None}\nmapping: {preset: Relayfleet, columns: {status: phase, nextAttemptAt: due_at, attempts: tries}, statuses: {" + statuses + "}}"
 }
 
 const byFilledColumn = "mapping: {columns: {sentAt: touched_at}}"

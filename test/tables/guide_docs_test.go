@@ -84,7 +84,7 @@ func testComparisonBeforeTheSwitch(u *user) {
 // testReaderPublishesNothing has tables that lack nothing. The role may even write to the relays'
 // own tables, as it could if another fleet used it.
 func testReaderPublishesNothing(u *user) {
-	for _, settings := range []string{"", keepRows, "delivery: ExactlyOnce", "mapping: {preset: Relayfleet}"} {
+	for _, settings := range []string{"", keepRows, "delivery: ExactlyOnce", inRows} {
 		u.sql("DROP TABLE IF EXISTS outbox")
 		u.configure(settings)
 		u.run(apply + " --role " + u.role)

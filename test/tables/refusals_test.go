@@ -29,6 +29,8 @@ func (u *user) configure(lines string) {
 	require.NoError(u.t, os.WriteFile(filepath.Join(u.dir, "relay.yaml"), []byte(file), 0o600))
 }
 
+const inRows = "mapping: {preset: Relayfleet}\nordering: {mode: None}"
+
 // refused requires that the command fails without adding anything to the database, and returns what
 // it says.
 func (u *user) refused(command string) string {

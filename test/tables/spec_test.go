@@ -106,7 +106,7 @@ func testNoSuggestionAfterARename(u *user) {
 	assert.Contains(u.t, fields, "Copy these fields")
 
 	u.sql("ALTER TABLE outbox RENAME stream TO topic")
-	u.configure("mapping: {preset: Relayfleet}")
+	u.configure(inRows)
 	assert.Contains(u.t, u.refused(provision), "Copy these fields", "another preset needs a whole mapping")
 	assert.Contains(u.t, u.refused(check), "relayfleet schema suggest")
 }
@@ -122,7 +122,7 @@ func testNoSuggestionAfterAStrip(u *user) {
 }
 
 func testNoSuggestionInRows(u *user) {
-	u.configure("mapping: {preset: Relayfleet}")
+	u.configure(inRows)
 	u.requirePublished("")
 	u.sql("ALTER TABLE outbox RENAME headers TO extra")
 	log, _ := u.requireNoSuggestion()

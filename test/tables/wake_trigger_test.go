@@ -25,7 +25,7 @@ func testWakeTrigger(u *user) {
 
 	for _, preset := range []string{"Queue", "Relayfleet"} {
 		u.sql("DROP TABLE IF EXISTS outbox")
-		mapping := "mapping: {preset: " + preset + "}\n"
+		mapping := "mapping: {preset: " + preset + "}\n" + map[string]string{"Relayfleet": "ordering: {mode: None}\n"}[preset]
 		configure(mapping)
 		u.run(drain + " --create")
 		require.True(t, hasTrigger())

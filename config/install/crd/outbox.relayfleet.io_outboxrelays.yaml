@@ -2875,6 +2875,19 @@ spec:
               rule: self.?ordering.?mode.orValue('None') != 'Table' || self.?mapping.?preset.orValue('Relayfleet')
                 == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
+            - fieldPath: .ordering.mode
+              message: 'is required with claims in rows: write Key to keep each key''s
+                events in order, although a scheduled, retried or FAILED event then
+                holds up its key, or None to let them overtake each other'
+              optionalOldSelf: true
+              rule: self.?ordering.?mode.hasValue() || self.?priority.?enabled.orValue(false)
+                || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                == 0 || size(self.?mapping.?columns.?key.orValue('key')) == 0 || (oldSelf.hasValue()
+                && !(oldSelf.value().?ordering.?mode.hasValue() || oldSelf.value().?priority.?enabled.orValue(false)
+                || oldSelf.value().?mapping.?preset.orValue('Relayfleet') == 'Queue'
+                || size(oldSelf.value().?mapping.?columns.?status.orValue('status'))
+                == 0 || size(oldSelf.value().?mapping.?columns.?key.orValue('key'))
+                == 0))
           status:
             default:
               observedGeneration: -1
@@ -5273,8 +5286,11 @@ spec:
                     description: 'mode is None (any order), Key (an event is never
                       published before an earlier one with the same key) or Table
                       (or in the same partition). Key requires a key column, and Table
-                      requires claims by shard. Default: Key with claims by shard
-                      and a key column, otherwise None.'
+                      requires claims by shard. With claims in rows you must choose:
+                      Key lets a scheduled, retried or FAILED event hold up its key,
+                      and None lets a key''s events overtake each other. Default:
+                      Key with claims by shard; None without a key column or with
+                      priority.'
                     enum:
                     - None
                     - Key
@@ -6876,6 +6892,19 @@ spec:
               rule: self.?ordering.?mode.orValue('None') != 'Table' || self.?mapping.?preset.orValue('Relayfleet')
                 == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
+            - fieldPath: .ordering.mode
+              message: 'is required with claims in rows: write Key to keep each key''s
+                events in order, although a scheduled, retried or FAILED event then
+                holds up its key, or None to let them overtake each other'
+              optionalOldSelf: true
+              rule: self.?ordering.?mode.hasValue() || self.?priority.?enabled.orValue(false)
+                || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                == 0 || size(self.?mapping.?columns.?key.orValue('key')) == 0 || (oldSelf.hasValue()
+                && !(oldSelf.value().?ordering.?mode.hasValue() || oldSelf.value().?priority.?enabled.orValue(false)
+                || oldSelf.value().?mapping.?preset.orValue('Relayfleet') == 'Queue'
+                || size(oldSelf.value().?mapping.?columns.?status.orValue('status'))
+                == 0 || size(oldSelf.value().?mapping.?columns.?key.orValue('key'))
+                == 0))
           status:
             default:
               observedGeneration: -1

@@ -9,6 +9,7 @@ spec:
   topic: ${TOPIC}
   mapping:
     preset: ${PRESET}
+  ordering: {mode: ${ORDERING}}
   delivery: ${DELIVERY}
   leaseDurationSeconds: ${LEASE}
   batchSize: 20              # 1000 when unset

@@ -141,5 +141,6 @@ func outboxRelay(s *stack.Stack, setup Setup, d stack.Database) string {
 		tls = "{mode: Require}"
 	}
 	return strings.NewReplacer("${BROKERS}", strings.Join(s.PodBrokers, ", "), "${TLS}", tls, "${LEASE}", fmt.Sprint(setup.lease().Seconds()),
-		"${NAMESPACE}", setup.Name, "${TOPIC}", setup.Topic, "${PRESET}", string(setup.Preset), "${DELIVERY}", string(setup.delivery())).Replace(ordersYAML)
+		"${NAMESPACE}", setup.Name, "${TOPIC}", setup.Topic, "${PRESET}", string(setup.Preset), "${DELIVERY}", string(setup.delivery()),
+		"${ORDERING}", string(setup.ordering())).Replace(ordersYAML)
 }

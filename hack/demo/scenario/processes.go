@@ -41,6 +41,7 @@ func (p *processes) start(_ context.Context, database stack.Database) error {
 		Fleet: settings.Fleet{Namespace: p.setup.Name, Name: "orders"}, Table: settings.Table(table), Topic: p.setup.Topic,
 		BatchSize: batchSize, LeaseDurationSeconds: int(p.setup.lease().Seconds()), Delivery: p.setup.delivery(),
 		Mapping:  settings.Mapping{Preset: p.setup.Preset},
+		Ordering: settings.Ordering{Mode: p.setup.ordering()},
 		Database: settings.Database{URIFile: uriFile, TLS: settings.TLS{CAFile: p.stack.Database().CAFile()}},
 		Kafka:    settings.Kafka{BootstrapServers: p.stack.Admin().Addresses},
 		// The resource of the demo on a cluster has the protection by default.

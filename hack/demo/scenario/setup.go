@@ -23,6 +23,14 @@ func (s Setup) delivery() settings.Delivery {
 	return settings.AtLeastOnce
 }
 
+// ordering is the default by shard. In rows, the demo's table lacks the indexes for Key.
+func (s Setup) ordering() settings.OrderingMode {
+	if s.Preset == settings.PresetQueue {
+		return settings.OrderKey
+	}
+	return settings.OrderNone
+}
+
 // lease is the default by shard, where a kill does not wait for it. In rows it does, so the lease
 // is shorter there. It must still cover the first send to a cold broker on a busy machine, or the
 // fleet keeps the warning LeaseTooShort for five to ten minutes.

@@ -9,6 +9,7 @@ spec:
   topic: plain
   leaseDurationSeconds: 10
   batchSize: 50
+  ordering: {mode: None}
   retry: {maxAttempts: 3, maxAgeSeconds: 0, backoffSeconds: 1, maxBackoffSeconds: 1}   # No outage may use up an attempt.
   database:
     uriFrom: {secretKeyRef: {name: database, key: uri}}

@@ -44,7 +44,7 @@ func HealthyFleet(namespace, name string) *v1alpha1.OutboxRelay {
 	relay := &v1alpha1.OutboxRelay{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
 		Spec: v1alpha1.OutboxRelaySpec{
-			Table: "public.outbox", Topic: "events",
+			Table: "public.outbox", Topic: "events", Ordering: v1alpha1.Ordering{Mode: v1alpha1.OrderingNone},
 			Database: v1alpha1.Database{URIFrom: v1alpha1.SecretSource{SecretKeyRef: v1alpha1.KeyReference{Name: "database", Key: "uri"}}},
 			Kafka:    v1alpha1.Kafka{BootstrapServers: []string{"kafka.invalid:9092"}},
 		},

@@ -20,7 +20,7 @@ const (
 	WithV1beta1 = "6a60cc34"
 	// WithTableOrder has ordering mode Table, relays that wait as spares, and the command selftest.
 	// When it adds an ordering column, the published rows share one number.
-	WithTableOrder = "8f40a170"
+	WithTableOrder = "3a98f464"
 )
 
 // WithoutTableOrder is a build from shortly before ordering mode Table, and shows that such a relay

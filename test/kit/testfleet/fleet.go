@@ -61,7 +61,7 @@ func NewName(prefix string) string { return prefix + strconv.FormatInt(names.Add
 // New returns a fleet whose table is called outbox. It creates nothing on any server. The preset
 // must be Queue or Relayfleet, and the caller has to add the database to Settings.
 func New(c Config, schema string, preset settings.Preset) *Fleet {
-	return &Fleet{Config: c, preset: preset, Settings: settings.Settings{
+	f := &Fleet{Config: c, preset: preset, Settings: settings.Settings{
 		Fleet:                settings.Fleet{Namespace: "shop", Name: c.Name, UID: "uid-of-" + c.Name},
 		Table:                settings.Table{Schema: schema, Name: "outbox"},
 		Mapping:              settings.Mapping{Preset: preset},
@@ -70,6 +70,10 @@ func New(c Config, schema string, preset settings.Preset) *Fleet {
 		BatchSize:            100,
 		Kafka:                settings.Kafka{BootstrapServers: c.Brokers.Addresses},
 	}}
+	if preset != settings.PresetQueue {
+		f.Settings.Ordering.Mode = settings.OrderNone
+	}
+	return f
 }
 
 // SetLease sets the lease of the next relays, in whole seconds.

@@ -9,8 +9,9 @@ package v1alpha1
 type OrderingApplyConfiguration struct {
 	// mode is None (any order), Key (an event is never published before an earlier one with
 	// the same key) or Table (or in the same partition). Key requires a key
-	// column, and Table requires claims by shard. Default: Key with claims by shard and a key
-	// column, otherwise None.
+	// column, and Table requires claims by shard. With claims in rows you must choose: Key lets a
+	// scheduled, retried or FAILED event hold up its key, and None lets a key's events overtake each
+	// other. Default: Key with claims by shard; None without a key column or with priority.
 	Mode *string `json:"mode,omitempty"`
 	// onFailed decides what a FAILED event does to the events that are ordered after it. Halt
 	// blocks them, and Skip publishes them once the failure is recorded. In a table without a
