@@ -51,7 +51,7 @@ func TestConnectionsUseTheSettings(t *testing.T) {
 				Type: settings.ScramSHA512, UsernameFile: "/kafka/username", PasswordFile: "/kafka/password",
 			},
 		},
-		Topic:              "orders.events",
+		Topic: "orders.events", Ordered: true,
 		ClientID:           "relayfleet a",
 		ReplicationTimeout: 15 * time.Second,
 	}, brokerConfig(s, "a"))

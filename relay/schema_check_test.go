@@ -14,12 +14,12 @@ import (
 
 func TestTableIsNotCreatedForAChangedPreset(t *testing.T) {
 	for text, cause := range map[string]string{
-		"mapping: {columns: {key: other, lastError: \"\"}}\n":      "preset Relayfleet in columns.key, columns.lastError",
-		"mapping: {statuses: {sent: DONE}}\n":                      "preset Relayfleet in statuses",
-		"mapping: {preset: Debezium, columns: {status: \"\"}}\n":   "preset Debezium in columns.status",
-		"mapping: {preset: Queue, columns: {partitionKey: day}}\n": "preset Queue in columns.partitionKey",
+		"mapping: {preset: Relayfleet, columns: {key: other, lastError: \"\"}}\n": "preset Relayfleet in columns.key, columns.lastError",
+		"mapping: {preset: Relayfleet, statuses: {sent: DONE}}\n":                 "preset Relayfleet in statuses",
+		"mapping: {preset: Debezium, columns: {status: \"\"}}\n":                  "preset Debezium in columns.status",
+		"mapping: {preset: Queue, columns: {partitionKey: day}}\n":                "preset Queue in columns.partitionKey",
 	} {
-		_, err := PrintSchema(parse(t, text), schema.Changes{})
+		_, err := PrintSchema(parse(t, text+"ordering: {mode: Key}"), schema.Changes{})
 		require.EqualError(t, err, "only the table of a preset can be created, and the mapping differs from "+cause)
 	}
 }

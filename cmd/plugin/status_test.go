@@ -165,6 +165,7 @@ func TestStatusShowsEventsInDoubt(t *testing.T) {
 	namespace := plugintest.Namespace(t)
 	plugintest.Fleet(t, namespace, "orders", func(r *v1alpha1.OutboxRelay) {
 		r.Spec.Mapping.Preset, r.Spec.Delivery, r.Status.EventsInDoubt = v1alpha1.PresetQueue, v1alpha1.DeliveryExactlyOnce, new(int64(12345))
+		r.Spec.Ordering = v1alpha1.Ordering{}
 	})
 	out, err := run(t, "status", "orders", "-n", namespace)
 	require.NoError(t, err)

@@ -10,6 +10,8 @@ spec:
   topic: lab.events
   mapping:
     preset: Lab
+  ordering:
+    mode: None
   database:
     uriFrom:
       secretKeyRef:

@@ -11,6 +11,7 @@ func TestOnlyVersion2DemandsAPinForEncodedAvro(t *testing.T) {
 		return Parse([]byte("version: " + version + `
 table: {schema: public, name: outbox}
 topic: orders
+ordering: {mode: None}
 database: {uriFile: uri}
 kafka: {bootstrapServers: ["kafka:9092"]}
 schemaRegistry: {url: "http://registry", avroInput: Binary, versions: {` + pins + "}}"))

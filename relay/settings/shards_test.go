@@ -129,7 +129,7 @@ func TestDeliveryIsAtLeastOnceUnlessSet(t *testing.T) {
 }
 
 func TestExactlyOnceIsRefusedInRows(t *testing.T) {
-	_, err := Parse([]byte(minimal + "delivery: ExactlyOnce"))
+	_, err := Parse([]byte(minimalRows + "delivery: ExactlyOnce"))
 	require.ErrorContains(t, err, "delivery: ExactlyOnce needs claims by shard")
 	require.ErrorContains(t, err, "such as preset Queue")
 }

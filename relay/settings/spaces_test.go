@@ -38,7 +38,7 @@ func TestHarmlessSpacesAreAllowed(t *testing.T) {
 
 // A name in PostgreSQL may end in any character, and the operator renders it without quotes.
 func TestParseNamesSpacesOnlyInAFileThatItCannotDecode(t *testing.T) {
-	const file = "version: 1\ntable: {schema: public, name: outbox\u00a0}\ndatabase: {uriFile: uri}\nkafka: {bootstrapServers: [\"k:1\"]}\ntopic: a"
+	const file = "version: 2\ntable: {schema: public, name: outbox\u00a0}\ndatabase: {uriFile: uri}\nkafka: {bootstrapServers: [\"k:1\"]}\ntopic: a"
 	s, err := Parse([]byte(file))
 	require.NoError(t, err)
 	require.Equal(t, "outbox\u00a0", s.Table.Name)

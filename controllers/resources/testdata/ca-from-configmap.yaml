@@ -32,6 +32,8 @@ data:
     kafka:
       bootstrapServers:
       - kafka:9092
+    ordering:
+      mode: None
     table:
       name: outbox
       schema: public
@@ -46,7 +48,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-9298eb0b46
+  name: orders-relay-81be459c7a
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -96,7 +98,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: f177f53d5d
+        outbox.relayfleet.io/revision: dd176e9232
     spec:
       automountServiceAccountToken: false
       containers:
@@ -179,7 +181,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: f177f53d5d
+            outbox.relayfleet.io/revision: dd176e9232
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -188,13 +190,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: f177f53d5d
+            outbox.relayfleet.io/revision: dd176e9232
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-9298eb0b46
+          name: orders-relay-81be459c7a
         name: settings
       - name: database
         projected:

@@ -49,6 +49,8 @@ data:
       bootstrapServers:
       - kafka:9092
       tls: {}
+    ordering:
+      mode: None
     table:
       name: outbox
       schema: public
@@ -63,7 +65,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-6ea5c5679b
+  name: orders-relay-4ca24f8272
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -113,7 +115,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 8b7455d30e
+        outbox.relayfleet.io/revision: 69d99c3252
     spec:
       automountServiceAccountToken: false
       containers:
@@ -199,7 +201,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 8b7455d30e
+            outbox.relayfleet.io/revision: 69d99c3252
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -208,13 +210,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 8b7455d30e
+            outbox.relayfleet.io/revision: 69d99c3252
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-6ea5c5679b
+          name: orders-relay-4ca24f8272
         name: settings
       - name: database
         projected:

@@ -30,6 +30,8 @@ data:
     kafka:
       bootstrapServers:
       - kafka:9092
+    ordering:
+      mode: None
     table:
       name: outbox
       schema: public
@@ -44,7 +46,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-31ca60d68b
+  name: orders-relay-b353f922a5
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -94,7 +96,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 7c196aff9e
+        outbox.relayfleet.io/revision: 639c2c3b72
     spec:
       automountServiceAccountToken: false
       containers:
@@ -177,7 +179,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 7c196aff9e
+            outbox.relayfleet.io/revision: 639c2c3b72
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -186,13 +188,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 7c196aff9e
+            outbox.relayfleet.io/revision: 639c2c3b72
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-31ca60d68b
+          name: orders-relay-b353f922a5
         name: settings
       - name: database
         projected:

@@ -37,6 +37,8 @@ data:
       tls:
         certificateFile: /etc/relayfleet/kafka/tls.crt
         privateKeyFile: /etc/relayfleet/kafka/tls.key
+    ordering:
+      mode: None
     table:
       name: outbox
       schema: public
@@ -51,7 +53,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-bd8aae31c0
+  name: orders-relay-6b21009ee6
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -101,7 +103,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 3735d97d66
+        outbox.relayfleet.io/revision: dc5ce1d18e
     spec:
       automountServiceAccountToken: false
       containers:
@@ -187,7 +189,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 3735d97d66
+            outbox.relayfleet.io/revision: dc5ce1d18e
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -196,13 +198,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 3735d97d66
+            outbox.relayfleet.io/revision: dc5ce1d18e
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-bd8aae31c0
+          name: orders-relay-6b21009ee6
         name: settings
       - name: database
         projected:

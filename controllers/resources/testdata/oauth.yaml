@@ -42,6 +42,8 @@ data:
       compression: Zstd
       tls:
         mode: VerifyCA
+    ordering:
+      mode: None
     table:
       name: outbox
       schema: public
@@ -56,7 +58,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-108e9b48d5
+  name: orders-relay-57d26b14ff
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -106,7 +108,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 47387c6348
+        outbox.relayfleet.io/revision: fe4be2fd75
     spec:
       automountServiceAccountToken: false
       containers:
@@ -192,7 +194,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 47387c6348
+            outbox.relayfleet.io/revision: fe4be2fd75
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -201,13 +203,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 47387c6348
+            outbox.relayfleet.io/revision: fe4be2fd75
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-108e9b48d5
+          name: orders-relay-57d26b14ff
         name: settings
       - name: database
         projected:

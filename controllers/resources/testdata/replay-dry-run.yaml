@@ -10,6 +10,8 @@ data:
     kafka:
       bootstrapServers:
       - kafka:9092
+    ordering:
+      mode: None
     replay:
       name: orders-after-the-outage
       reason: the broker takes messages of this size now
@@ -31,7 +33,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-after-the-outage-replay-6e7d67cb62
+  name: orders-after-the-outage-replay-368cb31d47
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -156,7 +158,7 @@ spec:
       terminationGracePeriodSeconds: 30
       volumes:
       - configMap:
-          name: orders-after-the-outage-replay-6e7d67cb62
+          name: orders-after-the-outage-replay-368cb31d47
         name: settings
       - name: database
         projected:

@@ -36,6 +36,8 @@ data:
       - kafka:9092
       tls:
         caFile: /etc/relayfleet/kafka/ca.crt
+    ordering:
+      mode: None
     table:
       name: outbox
       schema: public
@@ -50,7 +52,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-b241e151c0
+  name: orders-relay-7cc8389538
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -100,7 +102,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 069b0d3a49
+        outbox.relayfleet.io/revision: 519af0a2f3
     spec:
       automountServiceAccountToken: false
       containers:
@@ -186,7 +188,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 069b0d3a49
+            outbox.relayfleet.io/revision: 519af0a2f3
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -195,13 +197,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 069b0d3a49
+            outbox.relayfleet.io/revision: 519af0a2f3
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-b241e151c0
+          name: orders-relay-7cc8389538
         name: settings
       - name: database
         projected:
