@@ -73,9 +73,9 @@ func onOpenShift(series string) string {
 
 type object = map[string]any
 
-// firstMinutes gives every alert that has fired within two hours, with the minute in which it first
-// did.
-const firstMinutes = `min without (alertstate, severity, exported_namespace) (min_over_time(timestamp(ALERTS{alertstate="firing"})[2h:1m])) / 60`
+// firstMinutes gives every alert that has fired within seven hours, with the minute in which it
+// first did.
+const firstMinutes = `min without (alertstate, severity, exported_namespace) (min_over_time(timestamp(ALERTS{alertstate="firing"})[7h:1m])) / 60`
 
 // firing is a test for promtool: over these series exactly those alerts fire.
 func firing(series string, expected ...alertCase) object {
@@ -87,7 +87,7 @@ func firing(series string, expected ...alertCase) object {
 		}
 		samples = append(samples, object{"labels": "{" + strings.Join(labels, ", ") + "}", "value": s.Fires})
 	}
-	return ruleTest(series, "promql_expr_test", object{"expr": firstMinutes, "eval_time": "119m", "exp_samples": samples})
+	return ruleTest(series, "promql_expr_test", object{"expr": firstMinutes, "eval_time": "419m", "exp_samples": samples})
 }
 
 // requireSummary checks the alert's templates. promtool prints annotations only of an alert that is
@@ -103,7 +103,7 @@ func requireSummary(t *testing.T, s alertCase) {
 
 func ruleTest(series, kind string, test object) object {
 	if !strings.Contains(series, "leader_election") {
-		series += "\n" + `leader_election_master_status{name="relayfleet-controller"} 1x120`
+		series += "\n" + `leader_election_master_status{name="relayfleet-controller"} 1x420`
 	}
 	var input []object
 	for line := range strings.Lines(series) {

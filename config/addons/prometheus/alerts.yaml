@@ -88,6 +88,20 @@ spec:
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: the outbox is larger than spec.backlog allows'
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetbacklogoverlimit
+    - alert: RelayfleetSuspended
+      # Only a suspended fleet wants no relays. last_over_time keeps the six hours running while the operator restarts.
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          last_over_time(relayfleet_fleet_desired_relays[15m]),
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) == 0
+      for: 6h
+      labels:
+        severity: warning
+      annotations:
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: the fleet has been suspended for at least six hours'
+        description: Events wait in the outbox, and no relay measures its size.
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetsuspended
     - alert: RelayfleetNoRelayAnswers
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(

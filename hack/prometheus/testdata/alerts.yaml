@@ -57,6 +57,19 @@
   for: {namespace: shop, name: orders}
   quiet: relayfleet_fleet_backlog_over_limit{namespace="shop", name="orders"} 0x110
 
+- alert: RelayfleetSuspended
+  # No manager reports for twelve minutes, and then another one leads.
+  series: |
+    relayfleet_fleet_desired_relays{namespace="shop", name="orders", pod="a"} 2x9 0x189 stale
+    relayfleet_fleet_desired_relays{namespace="shop", name="orders", pod="b"} _x212 0x200
+  fires: 370
+  for: {namespace: shop, name: orders}
+  # Two suspensions of three and a half hours, a fleet that is deleted while suspended, and one that runs.
+  quiet: |
+    relayfleet_fleet_desired_relays{namespace="shop", name="orders"} 0x210 1 0x210
+    relayfleet_fleet_desired_relays{namespace="shop", name="deleted"} 0x300 stale
+    relayfleet_fleet_desired_relays{namespace="shop", name="running"} 1x420
+
 - alert: RelayfleetNoRelayAnswers
   # Without a report, the database metric is absent.
   series: |
