@@ -42,7 +42,8 @@ func (f *settingsFlags) add(c *cobra.Command) {
 		unneeded = "; not required"
 	}
 	c.Flags().StringVar(&f.config, "config", "", "a settings file; the other flags override its values")
-	c.Flags().StringVar(&f.databaseURL, "database-url", "", "the connection URL"+login+", as psql takes it")
+	c.Flags().StringVar(&f.databaseURL, "database-url", "",
+		"the connection URL"+login+"; sslmode defaults to verify-full, except on loopback")
 	c.Flags().StringVar(&f.table, "table", "", "the outbox table, as name or schema.name; without a settings file, public.outbox")
 	c.Flags().StringVar(&f.brokers, "brokers", "", "Kafka's bootstrap servers, as host:port, separated by commas"+unneeded)
 	if f.hasOwnTopic {

@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 const (
@@ -210,4 +212,29 @@ func TestURIInAVariableIsNotPrinted(t *testing.T) {
 	_, err = run(t, "relay")
 	require.ErrorContains(t, err, "RELAYFLEET_CONFIG takes no URI")
 	require.NotContains(t, err.Error(), madeUpPassword)
+}
+
+// The host 0.0.0.0 is not a loopback address, but leads to the test's own server on loopback.
+func TestEveryCommandVerifiesAURLWithoutSSLMode(t *testing.T) {
+	server := testnet.NewFakeServer(t)
+	server.Handle(func(conn net.Conn) {
+		_, _ = conn.Write([]byte("N")) // The server offers no TLS.
+		testnet.Discard(conn)
+	})
+	url := "postgres://app:" + madeUpPassword + "@" + strings.Replace(server.Address(), "127.0.0.1", "0.0.0.0", 1) + "/shop"
+	t.Setenv("RELAYFLEET_DATABASE_URL", url)
+	t.Setenv("RELAYFLEET_BROKERS", testnet.UnusedAddress(t))
+	const repair = " --failed-before 2020-01-02T00:00:00Z --reason test"
+	for _, command := range []string{
+		"relay --topic orders --create --listen= --metrics-listen=", "relay --topic orders --drain --listen= --metrics-listen=",
+		"schema check", "schema apply", "schema statements", "schema suggest --table outbox",
+		"failed list", "failed show 1", "failed replay" + repair, "failed discard" + repair,
+		"compare --config " + settingsFile(t, completeFile), "selftest --scratch-topic scratch",
+	} {
+		text, err := run(t, strings.Fields(command)...)
+		require.Error(t, err, command)
+		require.Contains(t, text+err.Error(), "add the parameter sslmode=disable", command)
+		require.NotContains(t, text+err.Error(), madeUpPassword, command)
+	}
+	require.NotContains(t, server.Received(), "shop", "no login has begun")
 }

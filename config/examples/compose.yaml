@@ -7,7 +7,8 @@ services:
     build: ../..
     command: [relay, --create]
     environment:
-      RELAYFLEET_DATABASE_URL: postgres://shop:development@postgres:5432/shop
+      # This PostgreSQL has no TLS. Outside development, remove sslmode, so that the relay verifies the server.
+      RELAYFLEET_DATABASE_URL: postgres://shop:development@postgres:5432/shop?sslmode=disable
       RELAYFLEET_BROKERS: kafka:19092
       RELAYFLEET_TOPIC: orders
     # The relay waits for both by itself.

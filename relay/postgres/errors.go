@@ -241,13 +241,13 @@ func (t *loginTimer) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Classify extends the package's function Classify in two ways. It explains errors that a pooler
-// has caused by switching backends, and it reports a refused login to the cloud identity, so that
-// its credentials are renewed.
+// Classify extends the package's function Classify with what the DB knows. It explains errors that
+// a pooler has caused by switching backends, and those of a URL without sslmode. It also reports a
+// refused login to the cloud identity, so that its credentials are renewed.
 func (db *DB) Classify(err error) *problem.Problem {
 	p := Classify(db.explainChangedBackend(err))
 	if p != nil && p.Code == problem.AuthenticationFailed {
 		db.config.cloud.Refused()
 	}
-	return p
+	return db.config.explainDefaultTLS(p, err)
 }

@@ -27,8 +27,8 @@ func withoutDriverName(url string) string {
 }
 
 // parseAsPsql parses a URL as psql would. It leaves TLS and missing parts to the driver, which
-// follows libpq: sslmode is prefer by default, and the PG variables, ~/.pgpass and ~/.postgresql
-// apply.
+// follows libpq, so the PG variables, ~/.pgpass and ~/.postgresql apply. Only the default of
+// sslmode is ours.
 func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	base, parameters, err := splitURI(found.uri)
 	if err != nil {
@@ -60,6 +60,9 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	if err != nil || !hasPlausibleNames(parsed) {
 		return nil, errURI
 	}
+	if !hasChosenTLSMode(parameters) {
+		verifyRemoteHosts(&parsed.Config)
+	}
 	return parsed, nil
 }
 
@@ -68,7 +71,6 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 func (c Config) psqlPairs(parameters []parameter, password string) (pairs []string, err error) {
 	for i, p := range parameters {
 		remedy := c.parameterRemedy(p, settings.TLSDisable)
-		choosesTLSMode := p.name == "sslmode" || (p.name == "ssl" && p.value == "true")
 		switch {
 		case p.name == "sslrootcert" && p.value != "system" && disablesTLS(parameters):
 			// The CA file is left out, because the driver would read it even though TLS is off.
@@ -78,7 +80,7 @@ func (c Config) psqlPairs(parameters []parameter, password string) (pairs []stri
 			return nil, refuseParameter(p.printableName(i, password), remedy)
 		case slices.Contains(driverKeys, p.name) && !p.isValidForDriver():
 			return nil, refuseParameter(p.name, invalidValue)
-		case slices.Contains(driverKeys, p.name) || choosesTLSMode:
+		case slices.Contains(driverKeys, p.name) || p.choosesTLSMode():
 			pairs = append(pairs, p.raw)
 		}
 	}
@@ -110,12 +112,13 @@ func filesInURL(url string) (files settings.TLS) {
 // tries each address twice, with TLS and without. So triesOf drops repeated errors, and also the
 // server's refusal of one of the two ways, which is not why such a connection has failed.
 func triesOf(connect *pgconn.ConnectError) (tries []error) {
-	isTLSOptional := slices.ContainsFunc(connect.Config.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.TLSConfig == nil })
 	if joined, ok := connect.Unwrap().(interface{ Unwrap() []error }); ok {
 		for _, try := range joined.Unwrap() {
 			repeats := slices.ContainsFunc(tries, func(earlier error) bool { return earlier.Error() == try.Error() })
-			fallsBack := isTLSOptional && mentions(try, refusedTLS)
 			address, _, _ := strings.Cut(try.Error(), " ")
+			fallsBack := mentions(try, refusedTLS) && slices.ContainsFunc(joined.Unwrap(), func(other error) bool {
+				return strings.HasPrefix(other.Error(), address+" ") && !mentions(other, refusedTLS)
+			})
 			isSecond := slices.ContainsFunc(tries, func(earlier error) bool { return strings.HasPrefix(earlier.Error(), address+" ") })
 			lacksTLS := isSecond && loginStep(try) == problem.DetailHBAWithoutTLS
 			if !repeats && !fallsBack && !lacksTLS {

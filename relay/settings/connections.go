@@ -260,7 +260,7 @@ type HTTPHeader struct {
 const MaxHTTPHeaders = 10
 
 // WithURL returns d with a connection URL from the command line. Unless d.TLS is set, the URL's own
-// TLS parameters apply, as in psql.
+// TLS parameters apply.
 func (d Database) WithURL(url string) Database {
 	d.url = &url
 	return d

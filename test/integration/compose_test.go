@@ -25,7 +25,8 @@ func (l *laptop) composeRelay(brokerAddress string) (relay *program, health func
 	var file struct{ Services map[string]composeService }
 	require.NoError(l.t, yaml.Unmarshal([]byte(read(l.t, "../../config/examples/compose.yaml")), &file))
 	own, login := file.Services["relay"], file.Services["postgres"].Environment
-	url := "postgres://" + login["POSTGRES_USER"] + ":" + login["POSTGRES_PASSWORD"] + "@postgres:5432/" + login["POSTGRES_DB"]
+	url := "postgres://" + login["POSTGRES_USER"] + ":" + login["POSTGRES_PASSWORD"] + "@postgres:5432/" + login["POSTGRES_DB"] +
+		"?sslmode=disable" // The image has no TLS, and its host is not loopback.
 	require.Contains(l.t, file.Services["kafka"].Environment["KAFKA_ADVERTISED_LISTENERS"], "://"+own.Environment["RELAYFLEET_BROKERS"])
 	require.Equal(l.t, []string{"CMD", "/relayfleet"}, own.Healthcheck.Test[:2])
 	require.Contains(l.t, read(l.t, "../../Dockerfile"), `ENTRYPOINT ["/relayfleet"]`)
