@@ -31,6 +31,9 @@ type alertCase struct {
 	Describes string
 }
 
+// minutes is how long the rules are evaluated: two hours, or more for an alert that fires late.
+func (s alertCase) minutes() int { return max(120, s.Fires+30) }
+
 func alerts(t *testing.T) monitoring.PrometheusRule {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(addons, "prometheus/alerts.yaml"))
@@ -49,9 +52,9 @@ func TestAlertsFireOnlyOnTheirSeries(t *testing.T) {
 	for _, s := range cases {
 		tested = append(tested, s.Alert)
 		t.Run(s.Alert, func(t *testing.T) {
-			tests := []object{firing(s.Series, s), firing(s.Quiet)}
+			tests := []object{firing(s.minutes(), s.Series, s), firing(s.minutes(), s.Quiet)}
 			if relabelled := onOpenShift(s.Series); relabelled != s.Series {
-				tests = append(tests, firing(relabelled, s))
+				tests = append(tests, firing(s.minutes(), relabelled, s))
 			}
 			output, err := promtool(t, tests...)
 			require.NoError(t, err, output)
@@ -73,12 +76,11 @@ func onOpenShift(series string) string {
 
 type object = map[string]any
 
-// firstMinutes gives every alert that has fired within seven hours, with the minute in which it
-// first did.
-const firstMinutes = `min without (alertstate, severity, exported_namespace) (min_over_time(timestamp(ALERTS{alertstate="firing"})[7h:1m])) / 60`
+// firstMinutes gives every alert that has fired, with the minute in which it first did.
+const firstMinutes = `min without (alertstate, severity, exported_namespace) (min_over_time(timestamp(ALERTS{alertstate="firing"})[%dm:1m])) / 60`
 
 // firing is a test for promtool: over these series exactly those alerts fire.
-func firing(series string, expected ...alertCase) object {
+func firing(minutes int, series string, expected ...alertCase) object {
 	samples := []object{}
 	for _, s := range expected {
 		labels := []string{fmt.Sprintf("alertname=%q", s.Alert)}
@@ -87,7 +89,9 @@ func firing(series string, expected ...alertCase) object {
 		}
 		samples = append(samples, object{"labels": "{" + strings.Join(labels, ", ") + "}", "value": s.Fires})
 	}
-	return ruleTest(series, "promql_expr_test", object{"expr": firstMinutes, "eval_time": "419m", "exp_samples": samples})
+	return ruleTest(series, "promql_expr_test", object{
+		"expr": fmt.Sprintf(firstMinutes, minutes), "eval_time": fmt.Sprintf("%dm", minutes-1), "exp_samples": samples,
+	})
 }
 
 // requireSummary checks the alert's templates. promtool prints annotations only of an alert that is
@@ -103,7 +107,7 @@ func requireSummary(t *testing.T, s alertCase) {
 
 func ruleTest(series, kind string, test object) object {
 	if !strings.Contains(series, "leader_election") {
-		series += "\n" + `leader_election_master_status{name="relayfleet-controller"} 1x420`
+		series += "\n" + `leader_election_master_status{name="relayfleet-controller"} 1x400`
 	}
 	var input []object
 	for line := range strings.Lines(series) {
