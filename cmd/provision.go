@@ -52,7 +52,8 @@ schema apply" or "relayfleet relay --create".`,
 	c.Flags().StringVar(&f.changes.ExistingRows, "existing-rows", "", "publish or skip the rows of an existing table, as in schema apply")
 	c.Flags().BoolVar(&f.createTopic, "create-topic", false, "create the topic")
 	c.Flags().Int32Var(&f.topic.Partitions, "partitions", 0, "the number of partitions of a new topic (default: the broker's)")
-	c.Flags().Int16Var(&f.topic.ReplicationFactor, "replication-factor", 0, "the replication factor of a new topic (default: the broker's)")
+	c.Flags().Int16Var(&f.topic.ReplicationFactor, "replication-factor", 0,
+		"the replication factor of a new topic (default: 3, or one replica on each broker if there are fewer)")
 	c.Flags().DurationVar(&f.wait, "wait", 20*time.Second, "how long to wait for a database or broker that is starting")
 	c.Flags().StringVar(&f.result, "result", "", "a file to write the result to, as JSON (default: none)")
 	_ = c.MarkFlagRequired("config") // Fails only for an unknown flag.
@@ -109,9 +110,7 @@ func (f *provisionFlags) provision(ctx context.Context, s settings.Settings, log
 		return nil
 	}
 	failure := relay.ProvisionTopic(ctx, s, f.topic, &f.created)
-	if f.created.Topic {
-		log.Info("topic created", "topic", s.Topic, "partitions", f.created.Partitions, "replicas", f.created.Replicas)
-	}
+	relay.LogNewTopic(log, s.Topic, f.topic, f.created)
 	return failure
 }
 

@@ -200,11 +200,7 @@ func ProvisionTopic(ctx context.Context, s settings.Settings, topic publish.NewT
 		return failedStep(report.StepBroker, pipeline.Broker, err)
 	}
 	defer producer.Close()
-	switch isNew, err := ensureTopic(ctx, producer, topic, limits); {
-	case err == nil && isNew:
-		created.Topic = true
-		created.Partitions, created.Replicas, _ = producer.TopicSize(ctx) // They are only for the report.
-		return nil
+	switch err := ensureTopic(ctx, producer, topic, limits, created); {
 	case err == nil:
 		return nil
 	case publish.IsCreationRefused(err), Diagnose(pipeline.Broker, err).Code == problem.DestinationProtected:

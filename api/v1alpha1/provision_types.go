@@ -45,7 +45,9 @@ type ProvisionTopic struct {
 	// +optional
 	Partitions int32 `json:"partitions,omitempty"`
 
-	// replicationFactor is the number of replicas of a new topic. Default: the broker's.
+	// replicationFactor is the number of replicas of a new topic. With three or more, the topic
+	// gets a min.insync.replicas of at least 2. A higher default of the brokers wins over our
+	// default if the login has DescribeConfigs. Default: 3, or one on each broker if there are fewer.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
 	// +optional

@@ -14,7 +14,6 @@ spec:
     table: {}
     topic:
       partitions: 12
-      replicationFactor: 3   # needs three brokers; many brokers default to 1
   database:
     uriFrom:
       secretKeyRef:

@@ -91,9 +91,7 @@ func (r *reconciler) recordCreated(s *relayScope, job types.UID, created report.
 	case created.Replicas == 0:
 		record(corev1.EventTypeNormal, "TopicCreated", "created "+topic)
 	case created.Replicas == 1 && valueOf(s.relay.Spec.Provision.Topic).ReplicationFactor == 0:
-		record(corev1.EventTypeWarning, "TopicCreated", "created "+topic+size+". The broker's default is a single replica, "+
-			"so losing one broker would lose events: "+
-			"add replicas to the topic, and set spec.provision.topic.replicationFactor")
+		record(corev1.EventTypeWarning, "TopicCreated", "created "+topic+size+"; "+report.SingleReplicaWarning)
 	default:
 		record(corev1.EventTypeNormal, "TopicCreated", "created "+topic+size)
 	}

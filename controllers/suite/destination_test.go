@@ -109,6 +109,7 @@ func TestProvisionRecordsWhatItCreatesAndExplainsANewName(t *testing.T) {
 	require.Equal(t, corev1.EventTypeNormal, f.event("TableCreated").Type)
 	topic := f.event("TopicCreated")
 	require.Contains(t, topic.Note, `topic "orders.events" (partitions: 6, replicas: 1)`)
+	require.Contains(t, topic.Note, "give it three replicas and min.insync.replicas=2")
 	require.Equal(t, corev1.EventTypeWarning, topic.Type, "the spec did not ask for one replica")
 	replicated := f.event("SubscribersNeedDDL")
 	require.Equal(t, corev1.EventTypeWarning, replicated.Type)

@@ -260,7 +260,7 @@ func (p *Producer) withClient(ctx context.Context, task string, limit time.Durat
 // createTimeout covers the creation of a topic and the election of its leaders.
 const createTimeout = 10 * time.Second
 
-// NewTopic describes a topic that is created. A zero leaves the choice to the brokers.
+// NewTopic describes a topic that is created. wire.Client.CreateTopic says what a zero means.
 type NewTopic struct {
 	Partitions        int32
 	ReplicationFactor int16

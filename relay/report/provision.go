@@ -43,6 +43,10 @@ type Created struct {
 	Publications []Publication `json:"publications,omitempty"`
 }
 
+// SingleReplicaWarning is for a new topic with one replica that the user has not asked for.
+const SingleReplicaWarning = "losing a broker would lose events, because the topic has a single replica: " +
+	"for production, give it three replicas and min.insync.replicas=2"
+
 // MaxPublications limits Created.Publications, so that a result fits into the 4,096 bytes of a
 // termination message.
 const MaxPublications = 3

@@ -73,6 +73,7 @@ func (s *docsShell) prepareQuickstart(name string) {
 	database, topic := s.useDatabase(name), name+".quickstart"
 	s.replace("shop", name, "orders.events", topic, "/etc/relay/", s.dir+"/",
 		"orders-db-rw\n    name", fmt.Sprintf("%s\n    port: %s\n    name", database.Hostname(), database.Port()),
+		"--replication-factor 3 --config min.insync.replicas=2", "--replication-factor 1", // There is one broker.
 		"kafka-topics.sh", "'"+strings.Join(testStack.Broker().TopicsCommand(), "' '")+"'")
 	for _, table := range []string{"relayfleet_crashes", "relayfleet_replay", "relayfleet_journal", "relayfleet_destination"} { // The quickstart gives them their own schema.
 		s.replace(" "+table, " relayfleet."+table)

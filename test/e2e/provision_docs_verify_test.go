@@ -104,7 +104,7 @@ func TestDocsOfProvision(t *testing.T) {
 	app := newShop(t, "app", load.NewQueueTables)
 	sample, err := os.ReadFile(filepath.Join(stack.Root(), "config/samples/provision.yaml"))
 	require.NoError(t, err)
-	s.write("config/samples/provision.yaml", strings.NewReplacer("shop-kafka-bootstrap:9093", address, "replicationFactor: 3", "replicationFactor: 1").Replace(string(sample)))
+	s.write("config/samples/provision.yaml", strings.ReplaceAll(string(sample), "shop-kafka-bootstrap:9093", address))
 	status := func(path string) string {
 		return kubectlOutput(t, "get", "outboxrelay/orders-provisioned", "-n", "shop", "-o", "jsonpath={.status."+path+"}")
 	}

@@ -176,7 +176,8 @@ func TestOneCommandPublishesAPayloadFullOfEscapes(t *testing.T) {
 	l := newLaptop(t)
 	relay := l.block("standalone/command")
 	relay.awaitLog(`"msg":"relay ready"`)
-	require.NotContains(t, relay.log(), `"level":"WARN"`)
+	require.Regexp(t, `"level":"WARN","msg":"topic created".*"replicas":1,.*losing a broker would lose events`, relay.log())
+	require.Equal(t, 1, strings.Count(relay.log(), `"level":"WARN"`), relay.log())
 	require.Equal(t, "json", l.value("SELECT atttypid::regtype FROM pg_attribute WHERE attrelid = 'public.outbox'::regclass AND attname = 'payload'"))
 	require.Equal(t, "relayfleet", l.value("SELECT string_agg(DISTINCT schemaname, ',') FROM pg_tables WHERE tablename LIKE 'relayfleet%'"))
 

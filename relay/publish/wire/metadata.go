@@ -373,39 +373,3 @@ func (c *Client) TopicSize(ctx context.Context, name string) (partitions, replic
 	})
 	return size[0], size[1], err
 }
-
-// CreateTopic asks the controller for a topic. A zero leaves the choice to the brokers. An existing
-// topic is no error.
-func (c *Client) CreateTopic(ctx context.Context, name string, partitions int32, replicationFactor int16) (created bool, err error) {
-	const brokersDefault = -1
-	detail := &sarama.TopicDetail{
-		NumPartitions:     cmp.Or(partitions, brokersDefault),
-		ReplicationFactor: cmp.Or(replicationFactor, brokersDefault),
-	}
-	return await(ctx, c, func() (bool, error) { return c.createTopic(name, detail) })
-}
-
-func (c *Client) createTopic(name string, detail *sarama.TopicDetail) (created bool, err error) {
-	controller, err := c.sarama.Controller()
-	if err == nil {
-		err = c.verifyOrDispute(controller)
-	}
-	if err != nil {
-		return false, err
-	}
-	details := map[string]*sarama.TopicDetail{name: detail}
-	response, err := controller.CreateTopics(sarama.NewCreateTopicsRequest(kafkaVersion, details, c.config.RequestTimeout, false))
-	if err != nil {
-		return false, c.advertised(controller, err)
-	}
-	switch result := response.TopicErrors[name]; {
-	case result == nil:
-		return false, sarama.ErrIncompleteResponse
-	case errors.Is(result.Err, sarama.ErrNoError):
-		return true, nil
-	case errors.Is(result.Err, sarama.ErrTopicAlreadyExists): // Another relay was faster.
-		return false, nil
-	default:
-		return false, result
-	}
-}
