@@ -5687,7 +5687,10 @@ spec:
                         type: integer
                       replicationFactor:
                         description: 'replicationFactor is the number of replicas
-                          of a new topic. Default: the broker''s.'
+                          of a new topic. With three or more, the topic gets a min.insync.replicas
+                          of at least 2. A higher default of the brokers wins over
+                          our default if the login has DescribeConfigs. Default: 3,
+                          or one on each broker if there are fewer.'
                         format: int32
                         maximum: 100
                         minimum: 1

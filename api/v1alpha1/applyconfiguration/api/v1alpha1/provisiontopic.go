@@ -9,7 +9,9 @@ package v1alpha1
 type ProvisionTopicApplyConfiguration struct {
 	// partitions is the partition count of a new topic. Default: the broker's.
 	Partitions *int32 `json:"partitions,omitempty"`
-	// replicationFactor is the number of replicas of a new topic. Default: the broker's.
+	// replicationFactor is the number of replicas of a new topic. With three or more, the topic
+	// gets a min.insync.replicas of at least 2. A higher default of the brokers wins over our
+	// default if the login has DescribeConfigs. Default: 3, or one on each broker if there are fewer.
 	ReplicationFactor *int32 `json:"replicationFactor,omitempty"`
 }
 
