@@ -160,7 +160,7 @@ func startWithACLs(t *testing.T, brokers int, inSync string) *kafka.Cluster {
 	})
 }
 
-// requireNewTopic creates a topic with the three rights that the manual grants, and publishes to it.
+// requireNewTopic creates a topic with the three rights from the manual, and publishes to it.
 func requireNewTopic(t *testing.T, c *kafka.Cluster, topic string, asked int16, want replication, moreRights ...string) {
 	t.Helper()
 	p := newProducer(t, c.ListenerAddresses("LOGIN"), to(topic), func(c *publish.Config) { c.Authentication = plain(t, password) })
