@@ -51,7 +51,8 @@ func TestConnectionsUseTheSettings(t *testing.T) {
 				Type: settings.ScramSHA512, UsernameFile: "/kafka/username", PasswordFile: "/kafka/password",
 			},
 		},
-		Topic: "orders.events", Ordered: true,
+		Topic:              "orders.events",
+		Ordered:            true,
 		ClientID:           "relayfleet a",
 		ReplicationTimeout: 15 * time.Second,
 	}, brokerConfig(s, "a"))
@@ -67,7 +68,8 @@ func TestConnectionsUseTheSettings(t *testing.T) {
 			},
 		},
 		ApplicationName: "relayfleet a",
-		MaxConnections:  7,
+		MaxConnections:  6,
+		ByShard:         true,
 		Lease:           30 * time.Second,
 	}, databaseConfig(s, "a"))
 }

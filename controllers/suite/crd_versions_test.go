@@ -111,7 +111,7 @@ func TestNewFleetGetsTheDefaultsOfItsVersion(t *testing.T) {
 func TestSettingsHaveTheDefaultsOfTheResource(t *testing.T) {
 	t.Parallel()
 	for version, wanted := range map[int]string{1: oldDefaults, 2: newDefaults} {
-		s, err := settings.Parse(fmt.Appendf(nil, "{version: %d, table: {schema: a, name: b}, topic: c, database: {uriFile: /d}, kafka: {bootstrapServers: ['e:1']}}", version))
+		s, err := settings.Parse(fmt.Appendf(nil, "{version: %d, table: {schema: a, name: b}, topic: c, ordering: {mode: None}, database: {uriFile: /d}, kafka: {bootstrapServers: ['e:1']}}", version))
 		require.NoError(t, err)
 		require.Equal(t, wanted, fmt.Sprint(s.Mapping.Preset, " ", s.Kafka.Compression, " ", s.Destination.IsProtected()))
 	}
