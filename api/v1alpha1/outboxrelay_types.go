@@ -228,7 +228,7 @@ type OutboxRelaySpec struct {
 	// +optional
 	Delivery string `json:"delivery,omitempty"`
 
-	// ordering configures the order in which events are published. Default: by key; any order
+	// ordering configures the order in which events are published. Default: by key; your choice
 	// with claims in rows.
 	// +optional
 	Ordering Ordering `json:"ordering,omitzero"`

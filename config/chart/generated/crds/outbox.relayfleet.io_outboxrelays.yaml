@@ -5280,7 +5280,7 @@ spec:
                   rule: (has(self.mode) && self.mode == 'Create') || !has(self.metricsNamespace)
               ordering:
                 description: 'ordering configures the order in which events are published.
-                  Default: by key; any order with claims in rows.'
+                  Default: by key; your choice with claims in rows.'
                 properties:
                   mode:
                     description: 'mode is None (any order), Key (an event is never

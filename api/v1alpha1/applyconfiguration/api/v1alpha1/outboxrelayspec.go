@@ -70,7 +70,7 @@ type OutboxRelaySpecApplyConfiguration struct {
 	// claims by shard and the table relayfleet_journal, which "relayfleet schema apply
 	// --delivery ExactlyOnce" creates. Default: AtLeastOnce.
 	Delivery *string `json:"delivery,omitempty"`
-	// ordering configures the order in which events are published. Default: by key; any order
+	// ordering configures the order in which events are published. Default: by key; your choice
 	// with claims in rows.
 	Ordering *OrderingApplyConfiguration `json:"ordering,omitempty"`
 	// priority publishes events with a higher priority first. It cannot be combined with
