@@ -86,7 +86,7 @@ func TestAddedPartitionsAreAConditionForAnHour(t *testing.T) {
 
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Topic = "another" })
 	f.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionUnknown, conditions.ReasonNotReported)
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Ordering = v1alpha1.Ordering{} })
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Ordering.Mode = v1alpha1.OrderingNone })
 	f.wait("no condition without an order", func(o *v1alpha1.OutboxRelay) bool {
 		return meta.FindStatusCondition(o.Status.Conditions, v1alpha1.ConditionKeyOrderKept) == nil
 	})

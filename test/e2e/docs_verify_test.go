@@ -196,8 +196,8 @@ func (s *docsShell) checkMigrationFromDebezium() {
 	const insert = `INSERT INTO outboxevent VALUES (gen_random_uuid(), 'order', '7', 'OrderPlaced', '{}')`
 	s.sql(`CREATE TABLE outboxevent (id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL, aggregateid varchar(255) NOT NULL,
 		type varchar(255) NOT NULL, payload jsonb);` + insert)
-	settings := strings.NewReplacer("name: outbox", "name: outboxevent", "Relayfleet", "Debezium").Replace(s.code("standalone/settings"))
-	s.write("relay.yaml", settings+s.code("ordering/spec"))
+	toDebezium := strings.NewReplacer("name: outbox", "name: outboxevent", "Relayfleet", "Debezium", "ordering: {mode: None}\n", "")
+	s.write("relay.yaml", toDebezium.Replace(s.code("standalone/settings"))+s.code("ordering/spec"))
 	s.replace("YOUR STATUS", "'SENT'")
 	require.NotContains(s.t, s.run("migration/debezium", "tables/apply", "tables/check"), "warning Index")
 	s.sql(insert)

@@ -113,7 +113,7 @@ func TestCompareSaysWhatItCouldNotCheck(t *testing.T) {
 	p.exec("ALTER TABLE outboxevent DROP sent_at")
 	require.Contains(t, passes(), "whether the publisher sends every row, and uses no other topic")
 
-	p.Settings.Mapping.Columns = settings.Columns{} // With a status, ordering is off by default.
+	p.Settings.Mapping.Columns, p.Settings.Ordering.Mode = settings.Columns{}, settings.OrderNone
 	require.Contains(t, passes(), "the events of a key could overtake each other")
 }
 
@@ -190,7 +190,7 @@ func TestCompareFindsPublishedRowsThatTheTopicLacks(t *testing.T) {
 			t.Parallel()
 			p := newPolled(t, mark)
 			if strings.HasPrefix(mark, "status") {
-				p.Settings.Mapping.Columns = settings.Columns{}
+				p.Settings.Mapping.Columns, p.Settings.Ordering.Mode = settings.Columns{}, settings.OrderNone
 			}
 			p.write(1, 5) // These are older than the topic.
 			p.write(6, 30)

@@ -33,6 +33,7 @@ func newRouted(t *testing.T) *routed {
 		type varchar(255) NOT NULL, payload jsonb); GRANT SELECT ON outboxevent TO ` + f.Role)
 	f.Settings.Table, f.Settings.Topic = settings.Table{Schema: "public", Name: "outboxevent"}, ""
 	f.Settings.Mapping = settings.Mapping{Preset: settings.PresetDebezium, Columns: settings.Columns{Status: new("")}}
+	f.Settings.Ordering = settings.Ordering{} // Claims by shard have a default.
 	f.Settings.TopicFrom.Template = f.Name + ".{aggregatetype}"
 	r := &routed{fleet: f}
 	r.producer = r.newProducer()

@@ -59,6 +59,7 @@ func (m manifest) lines() string {
 	if m.inRows { // Claims in rows need defaults in these two columns, which claims by shard refuse.
 		columns = append(columns, "status", m.status, "nextAttemptAt", "due_at", "attempts", "tries")
 		mapping = entries("preset", "Relayfleet", "columns", entries(columns...), "statuses", entries("ready", m.ready, "sent", m.sent, "failed", m.failed))
+		mapping += "\nordering: {mode: None}"
 	}
 	return "mapping: " + mapping + "\n" + m.retention
 }

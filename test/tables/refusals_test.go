@@ -73,7 +73,7 @@ func testOtherPartsAreNotInvented(u *user) {
 		{"weight real", "", ""},
 	} {
 		u.sql("DROP TABLE IF EXISTS outbox; CREATE TABLE outbox (" + eventColumns + ", " + tc.columns + ")")
-		u.configure("mapping: {" + tc.mapping + "}")
+		u.configure("mapping: {" + tc.mapping + "}" + map[string]string{"preset: Lab": "\nordering: {mode: None}"}[tc.mapping])
 		if tc.refusal == "" {
 			u.run(apply)
 		} else {
