@@ -30,6 +30,8 @@ func (r *Relay) openStore() error {
 	mapping := r.settings.TableMapping()
 	config := storeConfig(r.settings, mapping)
 	config.UsesSpares = true
+	config.Link = func() event.Link { return r.kafkaCluster.Link() }
+	config.Outpaced = func() { r.log.Warn("link to the broker is too slow, leaving the shards to other relays") }
 	r.destination = destination.New(r.db, r.settings)
 	owner := ownership.Config{
 		Table:     config.Table,

@@ -27,6 +27,26 @@ var brokerMutations = []mutation{
 		test{publish, "TestBatchWithUnknownOutcomesGoesOnAfterASlowRound"},
 	},
 	{
+		"a repeat that ends early",
+		overlay.Change{File: publish + "/window.go", Old: `!isNarrow || isRepeat ||`, New: `!isNarrow || (isRepeat && false) ||`},
+		test{publish, "TestRepeatOfAJournalEntryGoesOnAfterASlowRound"},
+	},
+	{
+		"a round that is never cut short",
+		overlay.Change{File: publish + "/window.go", Old: `r.SendLimit = sendLimit`, New: `r.SendLimit = 0`},
+		test{publish, "TestRoundThatIsCutShortIsUnknownOnlyToAJournal"},
+	},
+	{
+		"a journal that trusts a request to have been cut short",
+		overlay.Change{File: publish + "/request.go", Old: `(result.request.isCutShort && d.journal == nil)`, New: `result.request.isCutShort`},
+		test{publish, "TestRoundThatIsCutShortIsUnknownOnlyToAJournal"},
+	},
+	{
+		"a worker that claims while the link is full",
+		overlay.Change{File: pipeline + "/batch.go", Old: ` && !m.isLinkFull()`, New: ``},
+		test{pipeline, "TestWorkerDoesNotClaimWhileTheLinkIsFull"},
+	},
+	{
 		"a request limit that two lost connections prove",
 		overlay.Change{File: publish + "/request_size.go", Old: `sizeProofs = 3`, New: `sizeProofs = 1`},
 		test{publish, "TestOutageSetsNoRequestLimit"},

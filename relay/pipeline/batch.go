@@ -108,7 +108,7 @@ func (p *Pipeline) batchBytes() int64 { return min(p.memoryPerBatch(), p.config.
 
 // isLinkFull is true while the payloads in flight add up to a full window for every batch. Claims
 // then wait, even if a worker is free. So batches that exceed the window, such as large events and
-// repeats of journal entries, take turns instead of all finishing late.
+// repeats of journal entries, take turns on a narrow link instead of all finishing late.
 func (p *Pipeline) isLinkFull() bool {
 	return p.inFlight.payloadBytes()/int64(p.mode.maxBatches()) >= p.config.Window()
 }

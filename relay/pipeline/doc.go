@@ -9,8 +9,9 @@
 //
 // The steps overlap for consecutive batches. There is one claimer, because the database is the
 // bottleneck, and there are several workers, because a send waits for the broker. Payloads in
-// memory stay within MaxBytes, unless a single row exceeds the share of its batch. On a
-// slow link to the broker, Config.Window makes the batches smaller, and larger events take turns.
+// memory stay within MaxBytes, unless a single row exceeds the share of its batch. Once the link to
+// the broker has held a batch up, Config.Window makes the batches smaller, and larger events take
+// turns.
 //
 // With a ShardStore, the settle of a published batch shares the round trip of the next claim. It
 // waits at most 50 ms for that claim, and not at all during a shutdown (deferred_settle.go). The

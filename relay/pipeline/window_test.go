@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"math"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -49,4 +50,25 @@ func TestEventsAboveTheWindowTakeTurns(t *testing.T) {
 			require.Equal(t, want, store.maxOpen, "events of %d bytes", payload)
 		})
 	}
+}
+
+// While a large event fills the link, a worker that has settled a small one must not claim either.
+func TestWorkerDoesNotClaimWhileTheLinkIsFull(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var window atomic.Int64
+		window.Store(math.MaxInt64)
+		f, store := newShardFixture(20, 2, func(c *Config) { c.Window, c.BatchSize = window.Load, 1 })
+		store.payload = 900
+		var sends atomic.Int64
+		f.publisher.answer = func(b event.Batch) ([]event.Outcome, error) {
+			n := sends.Add(1)
+			time.Sleep(time.Duration(n*n) * time.Second) // The first takes 1 s, and the second 4 s.
+			return allOfKind(b, event.Published), nil
+		}
+		defer f.start(t)()
+		time.Sleep(time.Second / 2)
+		window.Store(100)
+		time.Sleep(2 * time.Second)
+		require.EqualValues(t, 2, sends.Load())
+	})
 }

@@ -14,7 +14,7 @@ import (
 type ClusterState struct {
 	identity   wire.Cluster
 	answeredAt atomic.Int64 // Unix nanoseconds
-	movedAt    atomic.Int64 // Unix nanoseconds
+	link       link
 	topics     topicHealth
 	requests   requestLimit
 	window     window
@@ -85,18 +85,14 @@ func (c *ClusterState) FleetTopicHasWorked() bool {
 	return c.topics.fleetTopic == "" || c.topics.fleetTopicHasWorked.Load()
 }
 
-// Window returns how many bytes a batch should have at most, for the link to the brokers.
-func (c *ClusterState) Window() int64 { return int64(c.window.bytes()) }
+// Window returns how many bytes a claim should have at most. It is unlimited unless the link to the
+// brokers has lately held a batch up.
+func (c *ClusterState) Window() int64 { return c.window.claimBytes() }
 
 // AnsweredAt returns when a broker last sent anything to one of the producers.
 func (c *ClusterState) AnsweredAt() time.Time { return time.Unix(0, c.answeredAt.Load()) }
 
 func (c *ClusterState) noteAnswer() { c.answeredAt.Store(time.Now().UnixNano()) }
-
-// MovedAt returns when a slow link last delivered a part of a request with records.
-func (c *ClusterState) MovedAt() time.Time { return time.Unix(0, c.movedAt.Load()) }
-
-func (c *ClusterState) noteProgress() { c.movedAt.Store(time.Now().UnixNano()) }
 
 func (c *ClusterState) noteThrottling(end time.Time) {
 	if c.throttling.extend(end) {

@@ -84,7 +84,7 @@ func (c Config) withDefaults() (Config, error) {
 func (c Config) forWire() wire.Config {
 	return wire.Config{
 		Kafka: c.Kafka, Topic: c.Topic, ClientID: c.ClientID, RequestTimeout: c.RequestTimeout, ReplicationTimeout: c.ReplicationTimeout,
-		OnThrottle: c.Cluster.noteThrottling, OnAnswer: c.Cluster.noteAnswer, OnProgress: c.Cluster.noteProgress,
+		OnThrottle: c.Cluster.noteThrottling, OnAnswer: c.Cluster.noteAnswer, OnProgress: c.Cluster.link.noteProgress,
 		Log: c.Log, Cluster: &c.Cluster.identity,
 	}
 }

@@ -100,10 +100,10 @@ func (d *delivery) recordProblem(operation string, err error) {
 // run sends until every queue is empty or the deadline passes.
 func (d *delivery) run(ctx context.Context, s *session) {
 	for d.dropEmpty(); len(d.queues) > 0 && ctx.Err() == nil && s.client.IsOpen(); d.dropEmpty() {
-		switch failed, isSlow := d.round(ctx, s); {
+		switch failed := d.round(ctx, s); {
 		case len(failed) > 0:
 			d.prepareRetries(ctx, s, failed)
-		case isSlow && d.shouldEndEarly():
+		case d.shouldEndEarly():
 			d.drainAll() // The published rows are settled, and smaller claims bring the others again.
 		}
 	}
@@ -128,14 +128,14 @@ func (d *delivery) dropEmpty() {
 
 // round sends the first chunk of each queue and returns the queues that failed. Results refer to
 // those first chunks, so blocked events are removed only after all results are applied.
-func (d *delivery) round(ctx context.Context, s *session) (failed []failure, isSlow bool) {
+func (d *delivery) round(ctx context.Context, s *session) []failure {
 	requests, failed := d.requests(ctx, s)
 	if d.writeJournal(ctx, s, requests) != nil { // The store reports it.
 		d.drainAll()
-		return nil, false
+		return nil
 	}
 	results, measured := s.sendAll(ctx, requests)
-	isSlow = d.config.Cluster.window.update(measured, d.config.ReplicationTimeout+wire.ResponseMargin)
+	d.config.Cluster.window.update(measured, d.config.ReplicationTimeout+wire.ResponseMargin)
 	isTooLarge := false
 	for _, r := range requests {
 		d.checkSize(ctx, s, r)
@@ -154,7 +154,7 @@ func (d *delivery) round(ctx context.Context, s *session) (failed []failure, isS
 	if isTooLarge {
 		d.shrinkRequests(ctx, s)
 	}
-	return failed, isSlow
+	return failed
 }
 
 // causeOf returns the error to report for a failed send. If the deadline has cut a retry short, the

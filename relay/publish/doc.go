@@ -45,13 +45,17 @@
 // 2 Mbit/s. So the producers of a relay share a window, which is the number of bytes that cross the
 // link in two seconds, and are acknowledged well within the timeout (window.go). Only rounds change
 // it. It begins at 64 KiB, grows up to eightfold with each quick round, falls to the pace of a slow
-// one, and begins anew after a timeout. It limits the rounds here, and the claims in package
-// pipeline. Relays need not agree, because each measures its own share of the link.
+// one, and begins anew after a timeout. Relays need not agree, because each measures its own share
+// of the link.
 //
-// If the link narrows, the batches in flight are too large. A round that could be smaller is cut
-// short if some of it is unsent after ten seconds, and its chunks are retried in smaller rounds.
-// After a slow round, a batch with much left to send ends without a problem, so that its published
-// rows are settled. Later claims bring the other rows again, or repeat their journal entry.
+// The window always limits the rounds, which costs a new relay two round trips. It limits the claims
+// of package pipeline only for 30 s after the link has held a round up, because many claims put
+// little on the link: their events are refused, or shrink when they are encoded.
+//
+// So when a link turns out to be narrow, the batches in flight are too large. A round that could be
+// smaller is cut short if some of it is unsent after ten seconds, and its chunks are retried in
+// smaller rounds. A batch with much left to send ends without a problem, so that its published rows
+// are settled. Later claims bring the other rows again, or repeat their journal entry.
 //
 // # Producer ids and clusters
 //

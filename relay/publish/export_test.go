@@ -33,3 +33,6 @@ func (p *Producer) ForgetFailures() {
 
 // AssumeWideLink sets the window as a few quick rounds would, so that the first round may be full.
 func (p *Producer) AssumeWideLink() { p.config.Cluster.window.measured = maxRoundBytes }
+
+// AssumeUnknownLink gives the window the size that a new relay has.
+func (p *Producer) AssumeUnknownLink() { p.config.Cluster.window.measured = 0 }

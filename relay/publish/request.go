@@ -38,6 +38,8 @@ type request struct {
 
 // requests groups the first chunks by leader, as many as fit into a round.
 func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []failure) {
+	roundBytes := d.config.Cluster.window.roundBytes()
+	d.fitFirstChunks(roundBytes)
 	targets := make([]wire.TopicPartition, len(d.queues))
 	for i, q := range d.queues {
 		targets[i] = q.target
@@ -58,7 +60,7 @@ func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []fail
 	var failed []failure
 	var requests []*request
 	byLeader := map[*sarama.Broker]*request{}
-	size, roundBytes := 0, d.config.Cluster.window.roundBytes()
+	size := 0
 	for i, q := range d.queues {
 		if len(q.chunks) == 0 { // dropOutdated has emptied it.
 			continue

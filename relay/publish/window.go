@@ -1,6 +1,8 @@
 package publish
 
 import (
+	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,60 +13,99 @@ const (
 	// minWindow is the window of a new relay, and the window after a timeout. With it, the 16 workers
 	// of four relays need four seconds at 2 Mbit/s.
 	minWindow = 64 << 10
+	// smallRound is the size below which the time until a response is the broker's, not the link's.
+	smallRound = 2 * minWindow
 	// targetSendTime is how long a batch should take to cross the link. Other requests may queue
 	// behind it, and a new connection has only three seconds.
 	targetSendTime = 2 * time.Second
 	// sendLimit ends a round that was sized for a much wider link. Smaller rounds then get rows
 	// published within the 30 s after which the audit reports a stop.
 	sendLimit = 5 * targetSendTime
+
+	// A proxy with large buffers hides the send time, so the time until the response counts too. But a
+	// broker that waits for a slow follower is just as late with any size. So the link may add
+	// linkShare of the response's timeout to the broker's latency, and only a response after lateShare
+	// of that timeout is too slow.
+	linkShare, lateShare = 1.0 / 3, 3.0 / 4
+
+	// The link has held a round up if the window has no room for heldUpBelow such rounds. On a wide
+	// link it has room for eight.
+	heldUpBelow = 4
+	// narrowFor is how long claims follow the window after that.
+	narrowFor = 30 * time.Second
 )
 
-// window is how many bytes a batch should have, so that it crosses the link to the brokers in good
-// time. The producers of a relay share it. doc.go says why it exists.
+// window is how many bytes cross the link to the brokers in good time. It always limits the rounds,
+// but limits the claims only while the link is narrow. The producers of a relay share it. doc.go
+// says why it exists.
 type window struct {
 	mu sync.Mutex
 	// measured is 0 until a round has ended.
 	measured int
-	// latency is the time until the response to the latest round that was about as small as minWindow.
+	// latency is the time until the response to the latest small round.
 	latency time.Duration
+	// heldUpAt is when the link last held a round up, and quickAt when a round was last acknowledged
+	// within targetSendTime.
+	heldUpAt, quickAt time.Time
 }
 
-func (w *window) bytes() int {
+func (w *window) state() (bytes int, isNarrow bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return max(w.measured, minWindow)
+	return max(w.measured, minWindow), time.Since(w.heldUpAt) < narrowFor
 }
 
-// roundBytes is twice the window, so that a batch fits into one round with its keys and headers.
-func (w *window) roundBytes() int { return min(2*w.bytes(), maxRoundBytes) }
+// isQuick reports whether rounds are passing, and none has been held up lately.
+func (w *window) isQuick() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return time.Since(w.quickAt) < linkRateOver && time.Since(w.heldUpAt) >= narrowFor
+}
 
-// update sets the window to what would have crossed the link in time, and reports whether the round
-// was too slow. Any other round never lowers the window, because it may only have been small.
-//
-// A proxy with large buffers hides the send time, so the time until the response counts too. But a
-// broker that waits for a slow follower is just as late with any size. So the response gets a third
-// of its timeout on top of the latency, and is too slow only when it comes close to that timeout.
-func (w *window) update(round pace, responseTimeout time.Duration) (isSlow bool) {
+func (w *window) claimBytes() int64 {
+	if bytes, isNarrow := w.state(); isNarrow {
+		return int64(bytes)
+	}
+	return math.MaxInt64
+}
+
+func (w *window) roundBytes() int {
+	bytes, _ := w.state()
+	return min(withHeaders(bytes), maxRoundBytes)
+}
+
+// withHeaders adds room for the keys and headers, which a claim does not count.
+func withHeaders(payloadBytes int) int { return payloadBytes + payloadBytes/2 }
+
+// update sets the window to what would have crossed the link in time. Only a slow round lowers it,
+// because any other may only have been small. A timeout does not show that the link is narrow,
+// since a leader that hangs causes one too.
+func (w *window) update(round pace, responseTimeout time.Duration) {
 	if round.bytes == 0 {
-		return false
+		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if round.hasTimedOut {
 		w.measured = 0
-		return true
+		return
 	}
-	if round.took > 0 && round.bytes < minWindow*3/2 {
+	if round.took > 0 && round.bytes < smallRound {
 		w.latency = round.took
 	}
-	latest := responseTimeout * 3 / 4
-	allowed := min(w.latency+responseTimeout/3, latest)
-	fitting := int(float64(round.bytes) / max(round.sendTime.Seconds()/targetSendTime.Seconds(), round.took.Seconds()/allowed.Seconds()))
-	isSlow = round.sendTime > targetSendTime || round.took > latest
+	late := lateShare * responseTimeout.Seconds()
+	allowed := min(w.latency.Seconds()+linkShare*responseTimeout.Seconds(), late)
+	timeUsed := max(round.sendTime.Seconds()/targetSendTime.Seconds(), round.took.Seconds()/allowed)
+	fitting := int(float64(round.bytes) / timeUsed)
+	isSlow := round.sendTime > targetSendTime || round.took.Seconds() > late
 	if isSlow || fitting > w.measured {
 		w.measured = fitting
 	}
-	return isSlow
+	if max(w.measured, minWindow) < heldUpBelow*round.bytes {
+		w.heldUpAt = time.Now()
+	} else if round.took > 0 && round.took < targetSendTime {
+		w.quickAt = time.Now()
+	}
 }
 
 // pace is what the replies of one round show about the link.
@@ -93,6 +134,17 @@ func (p *pace) add(r *request, got wire.Reply, isAccepted bool) {
 	}
 }
 
+// fitFirstChunks splits each queue's first chunk if it exceeds the round. A chunk that may have been
+// appended must not change, or the broker could not deduplicate it.
+func (d *delivery) fitFirstChunks(roundBytes int) {
+	for _, q := range d.queues {
+		if c := q.chunks[0]; c.size > roundBytes && len(c.events) > 1 && !c.mayBeAppended {
+			first := d.makeChunks(c.events, roundBytes)[0]
+			q.chunks = slices.Replace(q.chunks, 0, 1, first, d.rechunk(c.events[len(first.events):]))
+		}
+	}
+}
+
 // limitSendTime gives the requests of a round the sendLimit, unless no smaller round is possible or
 // needed. Such a round goes on for as long as its bytes move.
 func limitSendTime(requests []*request) {
@@ -107,15 +159,16 @@ func limitSendTime(requests []*request) {
 	}
 }
 
-// shouldEndEarly is asked after a slow round. It is true if the batch still needs more than two
-// rounds, because it was claimed for a wider link.
+// shouldEndEarly is asked between rounds. It is true if the link is narrow, and more is left of the
+// batch than a new one may have.
 //
 // A repeat of a journal entry goes on, since a later claim would bring the same parts again. So
 // does a batch without a journal that has unknown outcomes, whose events would be duplicated.
 func (d *delivery) shouldEndEarly() bool {
+	bytes, isNarrow := d.config.Cluster.window.state()
 	isRepeat := d.journal != nil && d.journal.Repeat() != nil
 	wouldDuplicate := d.journal == nil && len(d.unknownChunks()) > 0
-	if isRepeat || wouldDuplicate {
+	if !isNarrow || isRepeat || wouldDuplicate {
 		return false
 	}
 	left := 0
@@ -124,5 +177,5 @@ func (d *delivery) shouldEndEarly() bool {
 			left += c.size
 		}
 	}
-	return left > 2*d.config.Cluster.window.roundBytes()
+	return left > withHeaders(bytes)
 }

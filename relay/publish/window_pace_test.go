@@ -1,11 +1,20 @@
 package publish
 
 import (
+	"math"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/event"
 )
+
+func (w *window) bytes() int {
+	bytes, _ := w.state()
+	return bytes
+}
 
 // drive gives a window twenty full rounds with the default timeout, and returns the longest time
 // until a response. The link is behind a proxy, so that no send time shows.
@@ -37,4 +46,52 @@ func TestResponsesStayWithinTheirTimeoutBehindAProxy(t *testing.T) {
 	for _, bytesPerSecond := range []int{15_000, 80_000, 600_000} {
 		require.Less(t, drive(new(window), 20*time.Millisecond, bytesPerSecond), 11*time.Second, bytesPerSecond)
 	}
+}
+
+func TestClaimsAreLimitedOnlyWhileTheLinkHoldsRoundsUp(t *testing.T) {
+	const timeout, quick, noLimit = 17 * time.Second, targetSendTime / 8, int64(math.MaxInt64)
+	synctest.Test(t, func(t *testing.T) {
+		var w window
+		for _, round := range []pace{
+			{bytes: 1000, sendTime: quick, took: time.Millisecond},
+			{bytes: 90_000, sendTime: quick, took: time.Second},
+			{bytes: 900_000, sendTime: quick, hasTimedOut: true},
+			{bytes: 1000, sendTime: quick, took: 10 * time.Second},
+		} {
+			w.update(round, timeout)
+			require.Equal(t, noLimit, w.claimBytes(), "%+v", round)
+			require.LessOrEqual(t, w.bytes(), max(minWindow, 8*round.bytes))
+		}
+		w.update(pace{bytes: 400_000, sendTime: 2 * targetSendTime, took: 2 * targetSendTime}, timeout)
+		require.EqualValues(t, 200_000, w.claimBytes())
+		time.Sleep(narrowFor)
+		require.Equal(t, noLimit, w.claimBytes())
+	})
+}
+
+func TestLinkIsTooSlowOnlyWhileFewBytesKeepMoving(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c ClusterState
+		move := func(bytesPerSecond uint64, seconds int) event.Link {
+			for range seconds {
+				c.link.noteProgress(bytesPerSecond)
+				time.Sleep(time.Second)
+			}
+			return c.Link()
+		}
+		quickRound := func() event.Link {
+			c.window.update(pace{bytes: 1000, sendTime: targetSendTime / 8, took: time.Millisecond}, 17*time.Second)
+			return c.Link()
+		}
+		require.Equal(t, event.LinkUnknown, c.Link())
+		require.Equal(t, event.LinkFast, quickRound())
+		require.Equal(t, event.LinkUnknown, move(1000, 2), "a hiccup")
+		require.Equal(t, event.LinkUnknown, move(100_000, 12))
+		require.Equal(t, event.LinkTooSlow, move(37_500, 12))
+		time.Sleep(sendLimit)
+		require.Equal(t, event.LinkUnknown, quickRound())
+		time.Sleep(narrowFor)
+		require.Equal(t, event.LinkUnknown, c.Link(), "an idle link shows nothing")
+		require.Equal(t, event.LinkFast, quickRound())
+	})
 }

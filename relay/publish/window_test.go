@@ -1,6 +1,9 @@
 package publish_test
 
 import (
+	"errors"
+	"fmt"
+	"math"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -13,7 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
-const minWindow = 64 << 10
+const noLimit = int64(math.MaxInt64)
 
 func ofSize(events, payloadBytes int) event.Batch {
 	b := numbered(events)
@@ -25,11 +28,14 @@ func ofSize(events, payloadBytes int) event.Batch {
 
 // newLinkedProducer returns a producer behind a link, whose requests have three seconds without
 // progress. Its state begins with a wide window.
-func newLinkedProducer(t *testing.T) (*testnet.Link, *publish.Producer, *publish.ClusterState) {
+func newLinkedProducer(t *testing.T, change ...func(*publish.Config)) (*testnet.Link, *publish.Producer, *publish.ClusterState) {
 	t.Helper()
 	link, state := testnet.NewLink(t, newCluster(t).ListenAddrs()[0], nil), publish.NewClusterState(fleetTopic, 0)
 	p := newProducer(t, []string{link.Address()}, uncompressed, func(c *publish.Config) {
 		c.RequestTimeout, c.RetryFor, c.Cluster = time.Second, time.Nanosecond, state
+		for _, apply := range change {
+			apply(c)
+		}
 	})
 	require.Eventually(t, func() bool { // It opens the connections.
 		_, err := publishBatch(t, p, numbered(1))
@@ -38,23 +44,27 @@ func newLinkedProducer(t *testing.T) (*testnet.Link, *publish.Producer, *publish
 	return link, p, state
 }
 
-func TestWindowGrowsOnlyWithRoundsThatHaveUsedIt(t *testing.T) {
-	state := publish.NewClusterState(fleetTopic, 0)
-	p, err := publish.New(configFor(newCluster(t).ListenAddrs(), func(c *publish.Config) { c.Cluster = state }))
+// patient gives a producer the timeouts of a relay.
+func patient(c *publish.Config) {
+	c.RequestTimeout, c.ReplicationTimeout, c.RetryFor = 3*time.Second, 15*time.Second, 0
+}
+
+func TestNewProducerTakesFullBatchesButBeginsWithASmallRound(t *testing.T) {
+	proxy, state := testnet.NewKafkaProxy(t, newOnePartition(t)[0]), publish.NewClusterState(journalTopic, 0)
+	p, err := publish.New(configFor([]string{proxy.Address()}, uncompressed, func(c *publish.Config) { c.Topic, c.Cluster = journalTopic, state }))
 	require.NoError(t, err)
 	defer p.Close()
-	for range 3 {
-		requirePublished(t, p, ofSize(1, 1000))
-	}
-	require.EqualValues(t, minWindow, state.Window())
-
-	for range 3 {
-		requirePublished(t, p, ofSize(min(int(state.Window()), 4<<20)/8000, 8000))
-	}
-	wide := state.Window()
-	require.Greater(t, wide, int64(8<<20), "the default size of a batch")
-	requirePublished(t, p, ofSize(1, 1000))
-	require.Equal(t, wide, state.Window())
+	sizes := make(chan int, 1000)
+	proxy.OnProduce(func(request testnet.KafkaRequest, forward func() ([]byte, error)) ([]byte, error) {
+		sizes <- len(request.Raw)
+		return forward()
+	})
+	require.Equal(t, noLimit, state.Window())
+	b := ofSize(300, 8000)
+	requirePublished(t, p, b)
+	require.Less(t, <-sizes, 100_000)
+	require.Less(t, len(sizes), 6, "the rounds have not grown")
+	require.Equal(t, eventIDs(b), ids(consume(t, []string{proxy.Address()}, journalTopic)))
 }
 
 func TestRequestOutlastsItsTimeoutWhileItsBytesMove(t *testing.T) {
@@ -65,6 +75,7 @@ func TestRequestOutlastsItsTimeoutWhileItsBytesMove(t *testing.T) {
 	require.Less(t, link.Carried(), 1_000_000, "it was sent once")
 	require.Less(t, state.Window(), int64(450_000))
 	require.WithinDuration(t, time.Now(), state.MovedAt(), timeout)
+	require.Equal(t, event.LinkUnknown, state.Link())
 }
 
 func TestRequestThatStopsMovingTimesOut(t *testing.T) {
@@ -75,7 +86,7 @@ func TestRequestThatStopsMovingTimesOut(t *testing.T) {
 	outcomes, err := publishBatch(t, p, ofSize(1, 900_000))
 	require.Less(t, time.Since(began), deadlineSlack)
 	requireAll(t, event.Unknown, outcomes)
-	require.EqualValues(t, minWindow, state.Window())
+	require.Equal(t, noLimit, state.Window(), "a timeout does not show that the link is narrow")
 
 	var found *problem.Problem
 	require.ErrorAs(t, err, &found)
@@ -114,4 +125,54 @@ func TestBatchForAWiderLinkEndsAfterASlowRound(t *testing.T) {
 	require.NoError(t, err)
 	requireAll(t, event.Published, outcomes[:1])
 	requireAll(t, event.Unsent, outcomes[1:])
+}
+
+func withKind(kind event.OutcomeKind, b event.Batch, outcomes []event.Outcome) (found []event.Event) {
+	for i, o := range outcomes {
+		if o.Kind == kind {
+			found = append(found, b.Events[i])
+		}
+	}
+	return found
+}
+
+// The link needs 20 s for the first round, so that round is cut short. One smaller round follows.
+func TestRoundThatIsCutShortIsUnknownOnlyToAJournal(t *testing.T) {
+	t.Parallel()
+	for rest, journal := range map[event.OutcomeKind]*recordingJournal{event.Unsent: nil, event.Unknown: {}} {
+		t.Run(fmt.Sprint("journal ", journal != nil), func(t *testing.T) {
+			t.Parallel()
+			link, p, _ := newLinkedProducer(t, patient)
+			p.AssumeWideLink()
+			link.Narrow(150_000, 0)
+			b := ofSize(300, 10_000)
+			if journal != nil {
+				b.Journal = journal
+			}
+			outcomes, err := publishBatch(t, p, b)
+			require.NoError(t, err)
+			published, left := withKind(event.Published, b, outcomes), withKind(rest, b, outcomes)
+			require.NotEmpty(t, published)
+			require.NotEmpty(t, left)
+			require.Len(t, left, len(b.Events)-len(published))
+			link.Widen()
+			require.Len(t, consume(t, []string{link.Address()}, fleetTopic), 1+len(published), "one record has opened the connections")
+		})
+	}
+}
+
+// A later claim would bring the same parts, so ending early would only repeat the first of them.
+func TestRepeatOfAJournalEntryGoesOnAfterASlowRound(t *testing.T) {
+	t.Parallel()
+	link, p, state := newLinkedProducer(t, patient)
+	b := ofSize(120, 10_000)
+	died := &recordingJournal{writeErr: errors.New("the connection is lost")}
+	p.AssumeWideLink()
+	_, _ = publishBatch(t, p, died.of(b.Events))
+	require.Len(t, died.writes[0].Parts, 4)
+
+	p.AssumeUnknownLink()
+	link.Narrow(200_000, 0)
+	requirePublished(t, p, (&recordingJournal{repeat: &died.writes[0].Entry}).of(b.Events))
+	require.Less(t, state.Window(), int64(500_000), "the link has not held the repeat up")
 }

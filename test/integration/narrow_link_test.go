@@ -48,7 +48,7 @@ func (f *fleet) requireUndisturbed() {
 	require.Empty(f.t, f.requireDelivered().Duplicates)
 	for _, started := range f.Relays() {
 		log := (&relay{started, f}).log()
-		for _, complaint := range []string{"claiming stopped", "poison", "in doubt", "acknowledges nothing", "publishing has stopped"} {
+		for _, complaint := range []string{"claiming stopped", "poison", "in doubt", "leaving the shards", "publishing has stopped"} {
 			require.NotContains(f.t, log, complaint)
 		}
 	}
@@ -63,7 +63,8 @@ func TestRowsLeaveTheTableAsANarrowLinkCarriesThem(t *testing.T) {
 	link.Narrow(5*megabit, 0)
 	f.produceBacklog(events, payloadBytes)
 	f.consume()
-	first, second := f.start(), f.start()
+	f.start()
+	f.start()
 
 	require.Eventually(t, func() bool { return link.Carried() > events*payloadBytes/3 }, soon, often)
 	release := link.HoldRequests()
@@ -72,5 +73,5 @@ func TestRowsLeaveTheTableAsANarrowLinkCarriesThem(t *testing.T) {
 	link.Widen()
 	release()
 	f.requireUndisturbed()
-	require.NotContains(t, first.log()+second.log(), "batch not fully published", "a batch was claimed for a wider link")
+	require.Less(t, link.Carried(), events*payloadBytes*11/10, "the batches that were claimed for a wider link have wasted it")
 }

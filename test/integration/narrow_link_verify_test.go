@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/test/kit/load"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
@@ -145,6 +147,52 @@ func TestRequestsGrowAgainWhenTheLinkWidens(t *testing.T) {
 	perRequest := int(left) / (link.RoundTrips() - roundTrips)
 	t.Logf("%d events took %.1f s after the link had widened, with %d in a request", left, time.Since(widenedAt).Seconds(), perRequest)
 	require.Greater(t, perRequest, 50, "the narrow link carries about 20 events in a request")
+	f.consume()
+	f.requireUndisturbed()
+}
+
+// Requests that time out in the proxy still arrive, so events may be repeated.
+func TestLinkNarrowsBehindABufferingProxyWithAtLeastOnce(t *testing.T) {
+	t.Parallel()
+	c := linkCase{megabits: 5, relays: 2, payloadBytes: 8000}
+	f := newFleet(t)
+	link := f.behindLink(false)
+	link.UseLargeBuffers()
+	link.Narrow(c.megabits*megabit, freeEvents*c.payloadBytes)
+	f.Faults.Record("the link narrows", "broker")
+	f.produceBacklog(freeEvents+c.eventsFor(time.Minute/2), c.payloadBytes)
+	c.startRelays(f)
+	f.awaitEmptyOutbox()
+	f.consume()
+	t.Log("duplicates:", len(f.requireDelivered().Duplicates))
+}
+
+func TestRelayWithItsOwnSlowLinkLeavesTheShardsToAHealthyOne(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t).deliveringExactlyOnce()
+	link := f.behindLink(false)
+	slow := f.start()
+	slow.awaitShards(shards.Count)
+	f.Settings.Kafka.BootstrapServers = broker.Addresses()
+	healthy := f.startSpare()
+	f.consume()
+	stop := f.produceWith(load.Plan{Keys: 200, PayloadBytes: 1000, Writers: 1, EventsPerTransaction: 10}, 100)
+	f.awaitReceipts(100)
+	link.Narrow(megabit/4, 0)
+	require.Eventually(t, func() bool { return healthy.ownedShards() == shards.Count }, 2*soon, often)
+	stop()
+	require.Contains(t, slow.log(), "link to the broker is too slow")
+	f.requireOnceInOrder()
+}
+
+func TestRelaysThatShareAVerySlowLinkKeepTheirShards(t *testing.T) {
+	t.Parallel()
+	c := linkCase{megabits: 1, relays: 4, payloadBytes: 1000}
+	f, link := c.newFleet(t)
+	link.Narrow(c.megabits*megabit, 0)
+	f.produceBacklog(c.eventsFor(80*time.Second), c.payloadBytes)
+	c.startRelays(f)
+	f.awaitEmptyOutbox()
 	f.consume()
 	f.requireUndisturbed()
 }

@@ -57,11 +57,6 @@ func TestPressureOfBadEventsAmongGoodOnes(t *testing.T) {
 	require.NoError(t, broker.Admin().ConfigureTopic(f.Name, map[string]string{"max.message.bytes": "20000"}))
 	f.Settings.Retry = settings.Retry{MaxAttempts: 2, MaxAgeSeconds: new(0), BackoffSeconds: 1, MaxBackoffSeconds: 1}
 	f.consume()
-	// A new relay releases the rows that exceed its first, small window, so a backlog widens that.
-	f.produce(20000)
-	first, second := f.start(), f.start()
-	f.requireDelivered()
-	claimedAgain := f.count("generation > 1")
 	f.onInsert(`NEW.priority := trunc(random() * 100);
 		CASE NEW.priority
 			WHEN 1 THEN NEW.topic := 'not a topic';
@@ -70,6 +65,7 @@ func TestPressureOfBadEventsAmongGoodOnes(t *testing.T) {
 			WHEN 3 THEN NEW.topic := 'nowhere';
 			ELSE NULL;
 		END CASE;`)
+	first, second := f.start(), f.start()
 	age := f.watchAge(first, second)
 	stop := f.produceSteadily(1000)
 	time.Sleep(20 * time.Second)
@@ -80,7 +76,7 @@ func TestPressureOfBadEventsAmongGoodOnes(t *testing.T) {
 	t.Log(v)
 	require.NoError(t, v.Err())
 	require.Equal(t, bad, f.count("status = 'FAILED' AND priority IN (1, 2, 3)"))
-	require.Equal(t, claimedAgain, f.count("status = 'SENT' AND generation > 1"), "a good event that was claimed twice")
+	require.Zero(t, f.count("status = 'SENT' AND generation > 1"), "a good event that was claimed twice")
 	require.Zero(t, f.count("status = 'SENT' AND attempts > 1"), "a good event that has lost an attempt")
 	age.requireAccurate()
 	first.requireWithinMemory()

@@ -121,6 +121,7 @@ func (s *Store) connect(ctx context.Context) (*session, error) {
 		Taken: p.shardsTaken, Changed: s.signal, Hurried: s.hurryBalance,
 		IsEnough: func() bool { return s.config.UsesSpares && tableLoad.isOneRelayEnough(time.Now()) },
 		IsActive: func() bool { return tableLoad.isActive(time.Now()) },
+		Link:     s.config.Link, Outpaced: s.config.Outpaced,
 	})
 	if err != nil {
 		return nil, err

@@ -41,6 +41,10 @@ type Config struct {
 	// UsesSpares lets one relay keep all shards while it keeps up. Otherwise relays always divide
 	// them.
 	UsesSpares bool
+	// Link returns the state of the link to the brokers, so that a relay whose own link is too slow can
+	// leave its shards to the others. Outpaced is told when it does. Both may be nil.
+	Link     func() event.Link
+	Outpaced func()
 	// QueueOwnershipCheck queues the check that this fleet still owns the table, ahead of each claim
 	// and renewal. It may be nil.
 	QueueOwnershipCheck func(tx *pgx.Batch)

@@ -34,8 +34,9 @@ type Config struct {
 	OnThrottle func(end time.Time)
 	// OnAnswer is called whenever a broker sends something. It may be nil.
 	OnAnswer func()
-	// OnProgress is called several times a second while a slow link delivers a produce request.
-	OnProgress func()
+	// OnProgress is called several times a second while a slow link delivers a produce request, with
+	// the bytes since the last call.
+	OnProgress func(bytes uint64)
 	// Log is told of silent addresses.
 	Log *slog.Logger
 	// Cluster is shared by all clients of a relay or command.

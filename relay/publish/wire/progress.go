@@ -79,7 +79,7 @@ func (p *progress) look() {
 			end := time.Now().Add(p.client.config.RequestTimeout + ResponseMargin)
 			_ = conn.SetWriteDeadline(end)
 			_ = conn.SetReadDeadline(end)
-			p.client.config.OnProgress()
+			p.client.config.OnProgress(queue.delivered - previous)
 		}
 	}
 	if isBusy {

@@ -94,6 +94,9 @@ func (s *Session) planBalance(began time.Time, seen signs) {
 func (s *Session) Balance(ctx context.Context) error {
 	return s.talk(ctx, func(ctx context.Context) error {
 		began := time.Now()
+		if err := s.compareLinks(ctx); err != nil {
+			return err
+		}
 		seen, err := s.updateRole(ctx)
 		if err != nil {
 			return err

@@ -31,13 +31,13 @@ var (
 )
 
 // Keys has the first of the two integer keys for each kind of advisory lock of a table. The second
-// key is a shard or a session id, or 0 for Asking and Solo.
-type Keys struct{ Shard, Member, Session, Asking, Solo int32 }
+// key is a shard or a session id, or 0 for Asking, Solo and FastLink.
+type Keys struct{ Shard, Member, Session, Asking, Solo, FastLink int32 }
 
 // KeysOf returns the keys of a table.
 func KeysOf(t outbox.Table) Keys {
 	key := func(kind string) int32 { return ownership.LockKey(kind, t) }
-	return Keys{key("shard"), key("shard member"), key("shard session"), key("shard asking"), key("shard solo")}
+	return Keys{key("shard"), key("shard member"), key("shard session"), key("shard asking"), key("shard solo"), key("shard fast link")}
 }
 
 // Open starts a session on conn, which belongs to it from then on. It has no shards until Balance.
@@ -48,6 +48,7 @@ func Open(ctx context.Context, conn *pgx.Conn, config Config) (*Session, error) 
 	s.locks = locks{
 		member: lock{key: keys.Member, number: id}, asking: lock{key: keys.Asking},
 		solo: lock{key: keys.Solo}, busy: lock{key: keys.Solo, isShared: true},
+		fastLink: lock{key: keys.FastLink, isShared: true},
 	}
 	if err := s.talk(ctx, s.start); err != nil {
 		return nil, err

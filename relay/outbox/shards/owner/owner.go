@@ -26,8 +26,8 @@
 //  2. Only the shard locks protect events. A wrong role costs time or work, and the next balance
 //     corrects it.
 //  3. A relay holds the solo lock only while it works: it claims or has a batch, and has not
-//     resigned for lack of acknowledgements (resign.go). So a spare takes over from a relay that
-//     cannot publish.
+//     resigned for lack of acknowledgements (resign.go) or of bandwidth (slow_link.go). So a spare
+//     takes over from a relay that cannot publish.
 //  4. A relay that stops being a member keeps publishing until another asks for its shards, for a
 //     second at most.
 package owner
@@ -40,6 +40,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -61,6 +62,10 @@ type Config struct {
 	// IsEnough says whether one relay can serve the table. IsActive says whether events have lately
 	// been inserted.
 	IsEnough, IsActive func() bool
+	// Link returns the state of the link to the brokers. Outpaced is called when the relay resigns
+	// because that link is too slow. Both may be nil.
+	Link     func() event.Link
+	Outpaced func()
 }
 
 // Session holds the shards of one relay. It is safe for concurrent use.
@@ -76,12 +81,13 @@ type Session struct {
 	// isLeaving is set by Leave.
 	isLeaving atomic.Bool
 
-	// connMu guards conn, locks, division and resignation.
+	// connMu guards conn, locks, division, resignation and links.
 	connMu      sync.Mutex
 	conn        *pgx.Conn
 	locks       locks
 	division    division
 	resignation resignation
+	links       linkComparison
 
 	// holding keeps all shards from being given up; see Hold.
 	holding sync.Mutex

@@ -34,6 +34,8 @@ type locks struct {
 	// solo and busy are the exclusive and the shared mode of one lock. A relay that needs help holds
 	// it as busy, which keeps every other relay from becoming solo.
 	solo, busy lock
+	// fastLink says that the relay publishes without delay (slow_link.go).
+	fastLink lock
 }
 
 // Role returns the session's role.
