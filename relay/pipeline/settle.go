@@ -3,6 +3,7 @@ package pipeline
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -109,8 +110,9 @@ func (p *Pipeline) writeWithRetry(
 			return failed
 		}
 		wait = min(2*wait, maxSettleWait)
-		if p.config.Diagnose(Database, err).Splittable {
-			parts = p.split(leased.batch.Events, parts)
+		if cause := p.config.Diagnose(Database, err); cause.Splittable {
+			hasTimedOut := cause.Overload || errors.Is(err, context.DeadlineExceeded)
+			parts = p.split(leased.batch.Events, parts, hasTimedOut)
 		}
 	}
 	return nil
@@ -121,8 +123,9 @@ func (p *Pipeline) writeWithRetry(
 const settleParts = 8
 
 // split divides the first part, which has failed, so that one locked row does not block the others.
-// A single failed event moves to the end.
-func (p *Pipeline) split(events []event.Event, parts [][]int) [][]int {
+// A single failed event moves to the end. A timeout divides the other parts too, because a few more
+// timeouts would use up the lease before any row is recorded.
+func (p *Pipeline) split(events []event.Event, parts [][]int, hasTimedOut bool) [][]int {
 	failed, others := parts[0], slices.Clip(parts[1:])
 	if len(failed) == 1 {
 		if p.config.Ordered && events[failed[0]].OrderKey() != nil {
@@ -132,6 +135,13 @@ func (p *Pipeline) split(events []event.Event, parts [][]int) [][]int {
 	}
 	size := (len(failed) + settleParts - 1) / settleParts
 	divided := slices.Collect(slices.Chunk(failed, size))
+	if hasTimedOut {
+		var smaller [][]int
+		for _, part := range others {
+			smaller = slices.AppendSeq(smaller, slices.Chunk(part, size))
+		}
+		others = smaller
+	}
 	if p.config.Ordered {
 		return append(divided, others...)
 	}

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 func TestSettleIsRetried(t *testing.T) {
@@ -77,6 +79,30 @@ func TestLockedRowBlocksLaterEventsOfItsKey(t *testing.T) {
 	require.Contains(t, sent, "240")
 	require.NotContains(t, sent, "260")
 	require.Equal(t, 25, unrecorded)
+}
+
+// slowSettles times out on more than ten rows.
+type slowSettles struct{ *fakeStore }
+
+func (s slowSettles) Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.RowCounts, error) {
+	if len(indexes(settlements, func(s event.Settlement) bool { return s.Action != event.Leave })) > 10 {
+		time.Sleep(5 * time.Second)
+		return event.RowCounts{}, &fakeError{problem.Problem{Code: problem.DatabaseFailed, Overload: true, Splittable: true}}
+	}
+	return s.fakeStore.Settle(ctx, b, settlements)
+}
+
+func TestTimeoutDividesAllPartsOfASettle(t *testing.T) {
+	for _, ordered := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(500)
+			f.withWorkers(1, func(c *Config) { c.Store, c.BatchSize, c.Ordered = slowSettles{f.store}, 500, ordered })
+			defer f.start(t)()
+			time.Sleep(12 * time.Second)
+			sent, _, _, _ := f.store.snapshot()
+			require.Len(t, sent, 500, "two timeouts are enough")
+		})
+	}
 }
 
 func TestSettleAfterStallCountsStaleRows(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -69,7 +68,8 @@ type Config struct {
 // Run is one run of a replay.
 type Run struct {
 	Config
-	limiter *rate.Limiter
+	limiter    *rate.Limiter
+	batchLimit sqlstore.RowLimit
 
 	mu struct {
 		sync.Mutex
@@ -207,12 +207,16 @@ func pause(ctx context.Context, d time.Duration) error {
 }
 
 func (r *Run) replayPage(ctx context.Context, page []sqlstore.RowKey) (moved int64, err error) {
-	for batch := range slices.Chunk(page, r.limiter.Burst()) {
+	for len(page) > 0 {
+		batch := page[:min(len(page), r.batchLimit.Of(r.limiter.Burst()))]
+		page = page[len(batch):]
 		if err := r.limiter.WaitN(ctx, len(batch)); err != nil {
 			return moved, fmt.Errorf("wait for the next batch: %w", err)
 		}
+		began := time.Now()
 		// A started batch must finish to be counted. The store has its own timeout.
 		replayed, err := r.Store.Replay(context.WithoutCancel(ctx), r.Replay, batch)
+		r.batchLimit.Update(len(batch), began, err)
 		if err != nil {
 			return moved, err
 		}

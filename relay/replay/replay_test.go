@@ -226,6 +226,27 @@ func (f *memoryStore) Replay(_ context.Context, _ sqlstore.Replay, keys []sqlsto
 	return keys[len(keys)/10:], nil
 }
 
+// slowStore times out on more than ten rows.
+type slowStore struct{ memoryStore }
+
+func (s *slowStore) Replay(ctx context.Context, r sqlstore.Replay, keys []sqlstore.RowKey) ([]sqlstore.RowKey, error) {
+	if len(keys) > 10 {
+		return nil, context.DeadlineExceeded
+	}
+	time.Sleep(time.Duration(len(keys)) * 500 * time.Millisecond)
+	return s.memoryStore.Replay(ctx, r, keys)
+}
+
+func TestReplayTakesFewerRowsAfterATimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+		defer cancel()
+		outbox := &slowStore{memoryStore{rows: 600}}
+		require.NoError(t, replay.New(config(outbox)).UntilDone(ctx))
+		require.Zero(t, outbox.rows)
+	})
+}
+
 func TestReplayKeepsRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		outbox := &memoryStore{rows: 150_000}

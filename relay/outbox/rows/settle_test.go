@@ -110,7 +110,8 @@ func TestErrorsThatSmallerBatchesMayAvoid(t *testing.T) {
 		err := fmt.Errorf("settle: %w", &pgconn.PgError{Code: code})
 		require.Equal(t, may, sqlstore.SmallerBatchMayWork(err), code)
 	}
-	require.False(t, sqlstore.SmallerBatchMayWork(context.DeadlineExceeded))
+	require.True(t, sqlstore.SmallerBatchMayWork(context.DeadlineExceeded))
+	require.False(t, sqlstore.SmallerBatchMayWork(context.Canceled))
 }
 
 func TestLostOwnershipAllowsOnlySettles(t *testing.T) {

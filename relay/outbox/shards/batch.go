@@ -287,6 +287,9 @@ func (c *connection) recordSent(ctx context.Context, claim *claim, some []*row) 
 		if _, isServerError := errors.AsType[*pgconn.PgError](err); done || (err != nil && !isServerError) {
 			return len(some), err
 		}
+		if sqlstore.IsTimeout(err) { // The same rows would time out again, so the caller must split them.
+			return 0, cmp.Or(c.closeEntry(ctx, claim), err)
+		}
 	}
 	if err := c.closeEntry(ctx, claim); err != nil {
 		return 0, err

@@ -425,7 +425,7 @@ func (c *connection) queryRows(ctx context.Context, claim *claim, q sqlstore.Row
 		tx.queue(q.Statement, args).Query(q.Scan)
 		return tx.commit(ctx)
 	}
-	if end, _ := ctx.Deadline(); !q.MayOverlap && !c.conn.Conn().IsClosed() && time.Until(end) > c.store.DB().StatementTimeout() {
+	if !q.MayOverlap && !c.conn.Conn().IsClosed() && c.hasTimeForStatement(ctx) {
 		return query(ctx, c)
 	}
 	return c.store.withConnection(context.WithoutCancel(ctx), c.session, query)

@@ -1,10 +1,12 @@
 package shards
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -36,7 +38,9 @@ func (c *connection) removable(claim *claim, some []*row) []*row {
 // sent counts all rows that no other relay had recorded before, including those that stay.
 func (c *connection) settleByPrimaryKey(ctx context.Context, some []*row) (sent int, err error) {
 	for len(some) > 0 {
+		began := time.Now()
 		changed, remaining, err := c.remove(ctx, some)
+		c.store.removalLimit.Update(len(some), began, err)
 		if !errors.Is(err, errOutOfOrder) {
 			c.noteRefusal(some, err)
 			return sent + changed + len(remaining), err
@@ -295,7 +299,8 @@ func (s *Store) removePending(ctx context.Context, session *session) error {
 }
 
 // removePending tries again to remove the pending rows. It begins with the first row of each key,
-// and goes on to the later rows only for the keys whose first row could be removed.
+// and goes on to the later rows only for the keys whose first row could be removed. It commits in
+// parts, and leaves to the next call those for which it has no time.
 func (c *connection) removePending(ctx context.Context) error {
 	if err := c.confirmPending(ctx); err != nil {
 		return err
@@ -305,13 +310,22 @@ func (c *connection) removePending(ctx context.Context) error {
 	defer c.planner.updatePending(pending)
 	all := rowsWhere(pending, func(int) bool { return true })
 	firsts := c.notBehind(all, all)
-	if _, err := c.settleByPrimaryKey(ctx, firsts); err != nil {
-		return err
+	later := without(all, firsts)
+	slices.SortStableFunc(later, func(a, b *row) int { return cmp.Compare(a.number, b.number) })
+	// The size is fixed for this call. Otherwise locked rows, which are quick to skip, could raise it
+	// before each attempt on the slow rows behind them.
+	size := c.store.removalLimit.Of(maxPendingRemoval)
+	var stuck []*row
+	for _, some := range [][]*row{firsts, later} {
+		for part := range slices.Chunk(some, size) {
+			part = c.notBehind(part, stuck)
+			if _, err := c.settleByPrimaryKey(ctx, part); err != nil || !c.hasTimeForStatement(ctx) {
+				return err
+			}
+			stuck = append(stuck, slices.DeleteFunc(part, func(r *row) bool { return r.recorded })...)
+		}
 	}
-	left := rowsWhere(pending, func(i int) bool { return !pending[i].recorded })
-	stuck := slices.DeleteFunc(firsts, func(r *row) bool { return r.recorded })
-	_, err := c.settleByPrimaryKey(ctx, without(c.notBehind(left, stuck), stuck))
-	return err
+	return nil
 }
 
 func without(some, others []*row) []*row {

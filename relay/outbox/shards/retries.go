@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
@@ -92,7 +93,8 @@ func (s *Store) findRetries(ctx context.Context, session *session) error {
 		session.retries.hasDelayed.Store(false)
 	}
 	return s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
-		keys, err := c.nextDelayedKeys(ctx)
+		start := c.retries.lastKey.Load()
+		keys, err := c.nextDelayedKeys(ctx, s.unblockLimit.Of(keysPerSearch))
 		if err != nil {
 			return err
 		}
@@ -100,7 +102,13 @@ func (s *Store) findRetries(ctx context.Context, session *session) error {
 		shards, tx, unblocking := c.owner.Shards(), c.begin(), c.planner.beginUnblocking(keys)
 		var unblocked []int64
 		tx.queueUnblock(unblocking, &unblocked)
+		began := time.Now()
 		found, err := c.findDueShards(ctx, tx)
+		s.unblockLimit.Update(len(keys), began, err)
+		if sqlstore.IsTimeout(err) && len(keys) > 1 { // The next call begins with fewer of the same keys.
+			c.retries.lastKey.Store(start)
+			c.retries.hasDelayed.Store(true)
+		}
 		c.rescanForKeys(unblocked)
 		var isDue bool
 		for _, shard := range found {
@@ -153,18 +161,18 @@ func (c *connection) findDueShards(ctx context.Context, tx *transaction) ([]dueS
 	return found, err
 }
 
-func (c *connection) nextDelayedKeys(ctx context.Context) (keys []int64, err error) {
+func (c *connection) nextDelayedKeys(ctx context.Context, limit int) (keys []int64, err error) {
 	after := int64(math.MinInt64)
 	if last := c.retries.lastKey.Load(); last != nil {
 		after = *last
 	}
 	isListed := c.store.deadDelayedRows.exist() && !c.retries.hasTooManyKeys.Load()
 	if isListed {
-		keys = c.cursor.View().BlockedKeys(after, keysPerSearch)
+		keys = c.cursor.View().BlockedKeys(after, limit)
 	} else {
-		keys, err = commitWith(ctx, c.begin(), pgx.RowTo[int64], "delayed_keys", pgx.NamedArgs{"after": after, "limit": keysPerSearch})
+		keys, err = commitWith(ctx, c.begin(), pgx.RowTo[int64], "delayed_keys", pgx.NamedArgs{"after": after, "limit": limit})
 	}
-	if len(keys) == keysPerSearch {
+	if len(keys) == limit {
 		c.retries.lastKey.Store(new(slices.Max(keys)))
 		c.retries.hasDelayed.Store(true)
 	} else if err == nil {

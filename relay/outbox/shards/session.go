@@ -166,6 +166,13 @@ func (s *Store) withConnection(ctx context.Context, session *session, fn func(co
 	})
 }
 
+// hasTimeForStatement says whether the server's timeout would end another statement before ctx
+// does, which keeps the connection usable and the outcome known.
+func (c *connection) hasTimeForStatement(ctx context.Context) bool {
+	end, _ := ctx.Deadline()
+	return time.Until(end) > c.store.DB().StatementTimeout()
+}
+
 // transaction collects statements that are sent in one round trip.
 type transaction struct {
 	*connection

@@ -47,6 +47,8 @@ type Store struct {
 	withoutShards *session
 	// deadDelayedRows remembers whether the indexes of delayed and FAILED rows hold many dead rows.
 	deadDelayedRows deadRows
+	// removalLimit bounds each part of removePending, and unblockLimit the keys of one findRetries.
+	removalLimit, unblockLimit sqlstore.RowLimit
 	// minListedKeys is the constant of the same name. It is a field so that tests can lower it.
 	minListedKeys int
 	// startingUntil expires when the surveys of a starting relay stop waiting for its first claims.

@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -92,11 +93,15 @@ func IsCausedByTrigger(err error) bool {
 var transientCodes = []string{"08", "25", "40", "53", "55P03", "57", "58"}
 
 // SmallerBatchMayWork says whether one row, or the size of the batch, may have caused a settle or
-// release to fail.
+// release to fail. That includes the relay's own timeout, because the server's timeout covers
+// neither a transaction of several statements nor the deferred triggers of a commit.
 func SmallerBatchMayWork(err error) bool {
 	const tooManyConnections = "53300"
 	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && server.Code != tooManyConnections && postgres.Classify(err).Code == problem.DatabaseFailed
+	if !ok {
+		return errors.Is(err, context.DeadlineExceeded)
+	}
+	return server.Code != tooManyConnections && postgres.Classify(err).Code == problem.DatabaseFailed
 }
 
 // maxReason bounds what is kept of a reason, in bytes.

@@ -39,19 +39,24 @@ func (s *Table) PurgeFrom(ctx context.Context, from pgtype.Timestamptz) (deleted
 	if s.config.Retention == nil {
 		return 0, false, nil
 	}
+	limit := s.purgeLimit.Of(purgeRows)
 	err = s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *Statements) error {
 		if err := s.requireUnreferenced(ctx, conn, stmts); err != nil {
 			return err
 		}
-		stmt := stmts.Get("retention")
+		stmt := stmts.Limited("retention", limit)
 		return RetryOnConflict(func() error {
 			args := pgx.NamedArgs{"window": s.config.Retention.Window, "sent_from": from}
+			began := time.Now()
 			tag, err := s.RunIn(ctx, conn, postgres.AsynchronousBatch(), stmt, args)
 			deleted = int(tag.RowsAffected())
+			if err != nil || deleted == limit {
+				s.purgeLimit.Update(limit, began, err)
+			}
 			return err
 		})
 	})
-	return deleted, deleted == purgeRows, s.HandleError("delete published rows", err)
+	return deleted, deleted == limit, s.HandleError("delete published rows", err)
 }
 
 // ErrReferenced says that a delete would reach through a foreign key into another table,

@@ -89,6 +89,7 @@ type Table struct {
 	uncheckedChanges atomic.Int64
 	columnTypes      atomic.Pointer[event.ColumnTypes]
 	sightings        sightings
+	purgeLimit       RowLimit
 
 	mu struct {
 		sync.Mutex
