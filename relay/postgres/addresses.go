@@ -45,9 +45,10 @@ type route struct {
 func (c Config) orderAddresses(ctx context.Context, config *pgconn.Config) {
 	first := &pgconn.FallbackConfig{Host: config.Host, Port: config.Port, TLSConfig: config.TLSConfig}
 	r := &route{targets: map[string][]*pgconn.FallbackConfig{}, hostOf: map[string]string{}}
-	config.LookupFunc = lookUpOnce(config.LookupFunc)
+	hosts := append([]*pgconn.FallbackConfig{first}, config.Fallbacks...)
+	config.LookupFunc = lookUpOnce(ctx, config.LookupFunc, hosts)
 	var configured, addresses []string
-	for _, host := range append([]*pgconn.FallbackConfig{first}, config.Fallbacks...) {
+	for _, host := range hosts {
 		_, name := pgconn.NetworkAddress(host.Host, host.Port)
 		configured = append(configured, name)
 		ips := resolve(ctx, config.LookupFunc, host)
@@ -80,16 +81,35 @@ func (c Config) orderAddresses(ctx context.Context, config *pgconn.Config) {
 	r.watch(config)
 }
 
-// lookUpOnce caches the result for each host, so that the driver gets the same addresses that
-// orderAddresses has sorted, without a second DNS query.
-func lookUpOnce(lookUp pgconn.LookupFunc) pgconn.LookupFunc {
-	known := map[string]func() ([]string, error){}
-	return func(ctx context.Context, host string) ([]string, error) {
-		if known[host] == nil {
-			ips, err := lookUp(ctx, host)
-			known[host] = func() ([]string, error) { return ips, err }
+// lookupTimeout lets a resolver turn to its second name server, which it does after 5 s. Without a
+// limit, a lookup can outlast its caller, who then never gets to share the open connections.
+const lookupTimeout = 10 * time.Second
+
+// lookUpOnce looks all hosts up at the same time, so that their timeouts do not add up. It returns
+// a function that has the results, so that the driver gets the same addresses that orderAddresses
+// has sorted, without a second DNS query.
+func lookUpOnce(ctx context.Context, lookUp pgconn.LookupFunc, hosts []*pgconn.FallbackConfig) pgconn.LookupFunc {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	type result struct {
+		ips []string
+		err error
+	}
+	known := map[string]*result{}
+	var lookups sync.WaitGroup
+	for _, host := range hosts {
+		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "tcp" && known[host.Host] == nil {
+			r := new(result)
+			known[host.Host] = r
+			lookups.Go(func() { r.ips, r.err = lookUp(ctx, host.Host) })
 		}
-		return known[host]()
+	}
+	lookups.Wait()
+	return func(ctx context.Context, host string) ([]string, error) {
+		if r := known[host]; r != nil {
+			return r.ips, r.err
+		}
+		return lookUp(ctx, host) // It is one of the IP addresses of a name.
 	}
 }
 

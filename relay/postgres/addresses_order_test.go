@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
@@ -26,4 +28,22 @@ func TestAddressesOfOneNameAreOrderedOneByOne(t *testing.T) {
 		order = append(order, next.Host+" as "+next.TLSConfig.ServerName)
 	}
 	require.Equal(t, []string{"127.0.0.2 as several", "single as single", "127.0.0.1 as several"}, order)
+}
+
+func TestLookupsOfAllHostsShareOneTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config, err := pgconn.ParseConfig("postgres://u@first,second,third/d?sslmode=disable")
+		require.NoError(t, err)
+		config.LookupFunc = func(ctx context.Context, host string) ([]string, error) {
+			if host != "third" {
+				<-ctx.Done()
+			}
+			return []string{"127.0.0.1"}, ctx.Err()
+		}
+		began := time.Now()
+		Config{}.orderAddresses(t.Context(), config)
+		require.Equal(t, 10*time.Second, time.Since(began))
+		_, err = config.LookupFunc(t.Context(), "third")
+		require.NoError(t, err)
+	})
 }

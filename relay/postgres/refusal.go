@@ -98,9 +98,11 @@ func (db *DB) acquireOrShare(ctx context.Context) (*pgxpool.Conn, error) {
 		case db.open.Load() == 0, !began.Before(giveUpAt): // There is no connection to wait for, or no time.
 			return conn, err
 		default:
-			if mayUseOpen := db.noteRefusal(err, time.Since(began)); !mayUseOpen {
+			took := time.Since(began)
+			if mayUseOpen := db.noteRefusal(err, took); !mayUseOpen {
 				return nil, err
 			}
+			giveUpAt = giveUpAt.Add(took) // A lookup that times out would otherwise use up the whole wait.
 		}
 	}
 }

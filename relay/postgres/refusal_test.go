@@ -1,7 +1,9 @@
 package postgres_test
 
 import (
+	"context"
 	"log/slog"
+	"net"
 	"sync"
 	"syscall"
 	"testing"
@@ -63,6 +65,33 @@ func TestRefusedConnectionLeavesTheWorkToTheOpenOne(t *testing.T) {
 			require.ErrorContains(t, err, "not permitted to log in", "without an open connection it is an outage")
 		})
 	}
+}
+
+func TestLookupThatHangsLeavesTheWorkToTheOpenConnection(t *testing.T) {
+	t.Parallel()
+	d := database.New(t)
+	config, warned := d.Config(), make(chan struct{})
+	config.Log = slog.New(slog.NewTextHandler(onWrite(sync.OnceFunc(func() { close(warned) })), nil))
+	db := database.Open(t, config)
+	_, release, err := db.Acquire(t.Context())
+	require.NoError(t, err)
+	db.SetLookup(func(ctx context.Context, host string) ([]string, error) {
+		<-ctx.Done()
+		return nil, &net.DNSError{Err: "i/o timeout", Name: host, IsTimeout: true}
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	go func() {
+		defer release()
+		select {
+		case <-warned:
+			time.Sleep(200 * time.Millisecond) // The caller must wait for the connection.
+		case <-ctx.Done():
+		}
+	}()
+	_, err = postgres.QueryRows[struct{ N int }](ctx, db, "SELECT 1 AS n")
+	require.NoError(t, err)
+	require.Equal(t, []string{problem.DetailDNS}, db.RecentRefusal().Details)
 }
 
 func TestSmartShutdownIsKnownUntilAConnectionWorks(t *testing.T) {
