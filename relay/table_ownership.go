@@ -123,6 +123,8 @@ func (r *Relay) lookForOtherFleet(ctx context.Context, isOwner bool) {
 // updates relayfleet_destination, so that destination.protect takes effect before the first event
 // is published.
 func (r *Relay) checkBroker(ctx context.Context) error {
+	ctx, cancel := withBrokerTimeout(ctx, r.producers[r.workers()].ExtraConnectTime)
+	defer cancel()
 	if err := r.producers[r.workers()].Probe(ctx); err != nil {
 		return err
 	}

@@ -16,8 +16,8 @@ import (
 const maxRecords = 1000
 
 // History records which addresses of a list of hosts have worked or timed out. It only decides the
-// order in which they are dialed: an address that has timed out is still tried when the others
-// fail. It is safe for concurrent use.
+// order in which they are dialed, and for how long: an address that has timed out is still tried
+// when the others fail. It is safe for concurrent use.
 type History struct {
 	log *slog.Logger
 	*records
@@ -32,6 +32,7 @@ type records struct {
 type record struct {
 	workedAt time.Time
 	isSilent bool
+	isSlow   bool
 }
 
 // recordsByHosts lets all pools and producers of the process share what they learn. A changed list
@@ -77,7 +78,7 @@ func (h History) IsSilent(address string) bool { return h.get(address).isSilent 
 
 // Worked makes the address the first one to try.
 func (h History) Worked(address string) {
-	if h.update(address, func(r *record) { *r = record{workedAt: time.Now()} }).isSilent {
+	if h.update(address, func(r *record) { r.workedAt, r.isSilent = time.Now(), false }).isSilent {
 		h.log.Info("address answers again", "address", address)
 	}
 }
@@ -88,6 +89,27 @@ func (h History) TimedOut(address, host string) {
 	if !h.update(address, func(r *record) { r.isSilent = true }).isSilent {
 		h.log.Warn("address does not answer, others are tried first", "address", address, "host", host)
 	}
+}
+
+// SetSlow records whether the latest lookup of a host, or handshake with an address, was slow. Only
+// one that has succeeded counts.
+func (h History) SetSlow(address string, isSlow bool) {
+	h.update(address, func(r *record) { r.isSlow = isSlow })
+}
+
+// IsSlow returns what SetSlow has recorded.
+func (h History) IsSlow(address string) bool { return h.get(address).isSlow }
+
+// HasSlow reports whether any host or address is slow.
+func (h History) HasSlow() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, r := range h.byAddress {
+		if r.isSlow {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *records) get(address string) record {

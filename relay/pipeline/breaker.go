@@ -13,6 +13,9 @@ const (
 	maxProbeWait   = 5 * time.Second
 	// probeTimeout keeps an unresponsive server from blocking further checks.
 	probeTimeout = 15 * time.Second
+	// BrokerProbeTimeout leaves time for several slow connections in a row. The broker's check ends
+	// sooner by itself unless it has seen that connecting is slow.
+	BrokerProbeTimeout = time.Minute
 )
 
 // breaker is the circuit breaker of one dependency. It starts tripped. Any failure trips it, and
@@ -123,10 +126,14 @@ func (b *breaker) waitFor(ctx context.Context, healthy bool) error {
 
 // probeWhileTripped repeats the health check with backoff after every trip, until ctx ends.
 func (b *breaker) probeWhileTripped(ctx context.Context, check Check) {
+	timeout := probeTimeout
+	if b.dependency == Broker {
+		timeout = BrokerProbeTimeout
+	}
 	for b.waitTripped(ctx) == nil {
 		wait := b.probeWait()
 		for !b.isHealthy() && b.waitToProbe(ctx, wait) == nil {
-			err := runCheck(ctx, check)
+			err := runCheck(ctx, check, timeout)
 			switch {
 			case ctx.Err() != nil:
 				return
@@ -162,8 +169,8 @@ func (b *breaker) probeWait() time.Duration {
 	return probeWait(b.mu.failures)
 }
 
-func runCheck(ctx context.Context, check Check) error {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+func runCheck(ctx context.Context, check Check, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return check(ctx)
 }

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -79,5 +81,18 @@ func TestSuccessResetsBreakerBackoff(t *testing.T) {
 		sent, _, _, _ := f.store.snapshot()
 		require.Len(t, sent, 5)
 		require.Zero(t, f.pipeline.broker.mu.failures, "the next one is probed at once")
+	})
+}
+
+func TestBrokerCheckHasTimeForSeveralSlowConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(5)
+		f.withWorkers(1, func(c *Config) {
+			c.CheckBroker = func(ctx context.Context) error { return job.SleepExactly(ctx, 40*time.Second) }
+		})
+		defer f.start(t)()
+		time.Sleep(45 * time.Second)
+		sent, _, _, _ := f.store.snapshot()
+		require.Len(t, sent, 5)
 	})
 }

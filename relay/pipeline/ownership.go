@@ -29,7 +29,7 @@ func (p *Pipeline) keepOwnership(ctx context.Context) {
 		if !p.ownership.isHealthy() && p.database.waitHealthy(ctx) != nil {
 			return
 		}
-		err := runCheck(ctx, p.config.CheckOwnership)
+		err := runCheck(ctx, p.config.CheckOwnership, probeTimeout)
 		switch {
 		case ctx.Err() != nil:
 			return

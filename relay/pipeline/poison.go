@@ -92,5 +92,5 @@ func (p *Pipeline) examineBroker(workCtx context.Context, leased *leasedBatch) (
 	}
 	ctx, cancel := context.WithDeadline(workCtx, leased.leaseEnd().Add(-settings.MinMargin))
 	defer cancel()
-	return runCheck(ctx, p.config.CheckBroker) == nil
+	return runCheck(ctx, p.config.CheckBroker, probeTimeout) == nil
 }

@@ -26,7 +26,8 @@ type Config struct {
 	// ClientID names the relay in the broker's logs and quotas, unless the user has set
 	// Kafka.ClientID.
 	ClientID string
-	// RequestTimeout limits connecting and requests other than produce.
+	// RequestTimeout limits each step of connecting, and requests other than produce. A lookup or
+	// handshake that is known to be slow gets longer.
 	RequestTimeout time.Duration
 	// ReplicationTimeout is how long the broker may take to replicate a batch, at least
 	// RequestTimeout.

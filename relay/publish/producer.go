@@ -236,7 +236,12 @@ func (p *Producer) TopicSize(ctx context.Context) (partitions, replicas int, err
 	return partitions, replicas, err
 }
 
-func (p *Producer) timeout() time.Duration { return p.config.RequestTimeout + wire.ResponseMargin }
+func (p *Producer) timeout() time.Duration {
+	return p.config.RequestTimeout + wire.ResponseMargin + p.ExtraConnectTime()
+}
+
+// ExtraConnectTime is what a caller must add to the timeout of a Probe while connecting is slow.
+func (p *Producer) ExtraConnectTime() time.Duration { return p.config.forWire().ExtraConnectTime() }
 
 // withClient runs one request on the producer's connections, and opens them first if necessary.
 func (p *Producer) withClient(ctx context.Context, task string, limit time.Duration, ask func(context.Context, *wire.Client) error) error {
@@ -275,7 +280,7 @@ func IsCreationRefused(err error) bool {
 // EnsureTopic creates the fleet's topic if it is missing, and waits some seconds for its leaders.
 // An existing topic needs no permission to create one. The error is a *Problem or a cancellation.
 func (p *Producer) EnsureTopic(ctx context.Context, topic NewTopic) (created bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, createTimeout)
+	ctx, cancel := context.WithTimeout(ctx, createTimeout+p.ExtraConnectTime())
 	defer cancel()
 	err = p.Probe(ctx)
 	if found, ok := errors.AsType[*problem.Problem](err); !ok || found.Code != problem.TopicMissing {

@@ -68,11 +68,15 @@ type endpoint struct {
 }
 
 // resolve returns all addresses of a server.
-func (d *dialer) resolve(ctx context.Context, network, server string) ([]endpoint, error) {
+func (d *dialer) resolve(network, server string) ([]endpoint, error) {
 	host, port, err := net.SplitHostPort(server)
 	var ips []string
 	if err == nil {
-		ips, err = d.lookUp(ctx, host)
+		step := func(ctx context.Context) (err error) {
+			ips, err = d.lookUp(ctx, host)
+			return err
+		}
+		err = d.runSlowStep(host, step, func(own *dialer) { _, _ = own.resolve(network, server) })
 	}
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: network, Err: err}
@@ -89,11 +93,11 @@ func (d *dialer) resolve(ctx context.Context, network, server string) ([]endpoin
 }
 
 // locate resolves the server's name. Of several addresses it takes the first that answers.
-func (d *dialer) locate(ctx context.Context, network, server string) (endpoint, error) {
+func (d *dialer) locate(network, server string) (endpoint, error) {
 	if d.pinned != nil {
 		return *d.pinned, nil
 	}
-	endpoints, err := d.resolve(ctx, network, server)
+	endpoints, err := d.resolve(network, server)
 	if err != nil {
 		return endpoint{}, err
 	}
@@ -104,7 +108,6 @@ func (d *dialer) locate(ctx context.Context, network, server string) (endpoint, 
 	for i, at := range endpoints {
 		addresses[i] = at.resolved
 	}
-	//nolint:contextcheck // Each ping has its own timeout, so that it can find a silent address later.
 	found, err := d.firstToAnswer(addresses, func(d *dialer, at string) (net.Conn, error) {
 		return d.openAt(network, endpoint{server, at, at})
 	})
@@ -162,7 +165,7 @@ const apiVersionsRequest = "\x00\x00\x00\x0a" + "\x00\x12\x00\x00" + "\x00\x00\x
 func (d *dialer) detached() *dialer {
 	own := newDialer(d.timeout, d.tls, new(throttles))
 	own.spacing, own.history, own.lookUp = d.spacing, d.history, d.lookUp
-	own.setDeadline(event.NewDeadline(time.Now().Add(3*d.timeout + headStart)))
+	own.setDeadline(event.NewDeadline(time.Now().Add(d.timeout + 2*max(d.timeout, slowStepTimeout) + headStart)))
 	return own
 }
 
@@ -213,8 +216,13 @@ func (c *watchedConn) Read(p []byte) (int, error) {
 }
 
 func (d *dialer) noteTimeout(at endpoint, err error) {
-	if failure, ok := errors.AsType[net.Error](err); ok && failure.Timeout() {
+	if isTimeout(err) {
 		host, _, _ := net.SplitHostPort(at.server) // It has been resolved.
 		d.history.TimedOut(at.name, host)
 	}
+}
+
+func isTimeout(err error) bool {
+	failure, ok := errors.AsType[net.Error](err)
+	return ok && failure.Timeout()
 }

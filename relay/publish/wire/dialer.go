@@ -39,6 +39,8 @@ type dialer struct {
 	lookUp  func(ctx context.Context, host string) ([]string, error)
 	// pinned replaces the lookup, for a dialer that serves one address of a name.
 	pinned *endpoint
+	// waitsLonger gives each lookup and handshake slowStepTimeout.
+	waitsLonger bool
 	// While openOnly is set, every dial fails, which makes sarama move on to a broker that is already
 	// connected.
 	openOnly atomic.Bool
@@ -141,27 +143,25 @@ func (d *dialer) Dial(network, address string) (net.Conn, error) {
 
 // beginStep returns the context of one step of a dial, which ends at the timeout or with the
 // dialer.
-func (d *dialer) beginStep() (_ context.Context, end func(), _ error) {
+func (d *dialer) beginStep(timeout time.Duration) (_ context.Context, end func(), _ error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed || d.isExpired() {
 		return nil, nil, errDialerClosed
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), d.timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	d.dials[&cancel] = struct{}{}
 	return ctx, func() { cancel(); d.forget(&cancel) }, nil
 }
 
 func (d *dialer) open(network, address string) (net.Conn, error) {
-	ctx, end, err := d.beginStep()
-	if err != nil {
-		return nil, err
+	if !d.isOpen() {
+		return nil, errDialerClosed
 	}
-	defer end()
 	d.mu.Lock()
 	d.dialCounts[address]++
 	d.mu.Unlock()
-	at, err := d.locate(ctx, network, address)
+	at, err := d.locate(network, address)
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +171,7 @@ func (d *dialer) open(network, address string) (net.Conn, error) {
 // openAt connects to one address. It does the TLS handshake itself instead of leaving it to sarama,
 // to limit its time and identify its errors.
 func (d *dialer) openAt(network string, at endpoint) (net.Conn, error) {
-	ctx, end, err := d.beginStep()
+	ctx, end, err := d.beginStep(d.timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +179,7 @@ func (d *dialer) openAt(network string, at endpoint) (net.Conn, error) {
 	address := at.server
 	conn, err := d.connect(ctx, network, at)
 	if err == nil && d.tls != nil {
-		conn, err = handshake(ctx, conn, d.tls, address)
+		conn, err = d.secure(conn, network, at)
 	}
 	if err != nil {
 		d.noteTimeout(at, err)
@@ -189,6 +189,19 @@ func (d *dialer) openAt(network string, at endpoint) (net.Conn, error) {
 	onThrottle := func(wait time.Duration) { d.throttles.add(address, wait) }
 	onRequest := func(size int, isProduce bool) { d.noteWritten(address, size, isProduce) }
 	return &checkedConn{Conn: conn, secure: d.tls != nil, onRequest: onRequest, filter: throttleFilter{onThrottle: onThrottle}}, nil
+}
+
+// secure adds TLS to a connection, and closes it when that fails.
+func (d *dialer) secure(plain net.Conn, network string, at endpoint) (conn net.Conn, err error) {
+	step := func(ctx context.Context) (err error) {
+		conn, err = handshake(ctx, plain, d.tls, at.server)
+		return err
+	}
+	err = d.runSlowStep(at.resolved, step, func(own *dialer) { _, _ = own.openAt(network, at) })
+	if err != nil {
+		_ = plain.Close()
+	}
+	return conn, err
 }
 
 func (d *dialer) noteWritten(address string, size int, isProduce bool) {
@@ -319,7 +332,7 @@ var (
 	errNotKafka          = errors.New("the port does not use the Kafka protocol")
 )
 
-// handshake secures a connection and closes it when that fails.
+// handshake secures a connection, and explains a failure.
 func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, address string) (net.Conn, error) {
 	tlsConfig = tlsConfig.Clone()
 	tlsConfig.ServerName, _, _ = net.SplitHostPort(address) // Dialed already.
@@ -329,7 +342,6 @@ func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, addres
 	if err == nil {
 		return alertConn{secure, client}, nil
 	}
-	_ = conn.Close()
 	if secret.CertificateFault(err) == problem.DetailNoSubjectAltName {
 		cause := fmt.Errorf("%w, or %s", secret.ErrNoSubjectAltName, useOwnCA)
 		return nil, problem.WithCode(problem.TLSFailed, cause, problem.DetailNoSubjectAltName)

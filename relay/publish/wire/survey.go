@@ -147,12 +147,7 @@ func (c Config) survey(l *login, servers []string, answered string, onAnswer fun
 //nolint:contextcheck,nolintlint // A survey outlasts its caller. nolintlint misses that this covers the callers.
 func (c Config) endpointsOf(server string, l *login) []endpoint {
 	d := c.dialerFor(l, nil).detached()
-	ctx, end, err := d.beginStep()
-	if err != nil {
-		return nil
-	}
-	defer end()
-	endpoints, err := d.resolve(ctx, "tcp", server)
+	endpoints, err := d.resolve("tcp", server)
 	d.noteTimeout(endpoint{server: server, name: server}, err)
 	return endpoints
 }
