@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
@@ -163,12 +164,15 @@ func limitSendTime(requests []*request) {
 // batch than a new one may have.
 //
 // A repeat of a journal entry goes on, since a later claim would bring the same parts again. So
-// does a batch without a journal that has unknown outcomes, whose events would be duplicated.
+// does a batch without a journal that has unknown outcomes, whose events would be duplicated. And
+// so does one that has published nothing, or each claim would begin the search for a refused record
+// anew.
 func (d *delivery) shouldEndEarly() bool {
 	bytes, isNarrow := d.config.Cluster.window.state()
 	isRepeat := d.journal != nil && d.journal.Repeat() != nil
 	wouldDuplicate := d.journal == nil && len(d.unknownChunks()) > 0
-	if !isNarrow || isRepeat || wouldDuplicate {
+	isPublished := func(o event.Outcome) bool { return o.Kind == event.Published }
+	if !isNarrow || isRepeat || wouldDuplicate || !slices.ContainsFunc(d.outcomes, isPublished) {
 		return false
 	}
 	left := 0

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -125,6 +127,25 @@ func TestBatchForAWiderLinkEndsAfterASlowRound(t *testing.T) {
 	require.NoError(t, err)
 	requireAll(t, event.Published, outcomes[:1])
 	requireAll(t, event.Unsent, outcomes[1:])
+}
+
+// The payloads fit the smallest window, so a later claim would bring the same batch again.
+func TestBatchFindsARefusedRecordBeforeItEndsEarly(t *testing.T) {
+	t.Parallel()
+	cluster := newCluster(t)
+	cluster.Fault(kfake.Fault{Keys: produceRequests, Err: kerr.InvalidRecord, Count: -1, When: containsPoison})
+	link := testnet.NewLink(t, cluster.ListenAddrs()[0], nil)
+	p := newProducer(t, []string{link.Address()}, uncompressed)
+	p.AssumeUnknownLink()
+	link.Narrow(50_000, 0)
+	b := ofSize(1000, 60)
+	for i := range b.Events {
+		b.Events[i].Key = filler(200)
+	}
+	b.Events[0].Payload = []byte("POISON")
+	outcomes, err := publishBatch(t, p, b)
+	require.NoError(t, err)
+	require.Equal(t, event.PermanentError, outcomes[0].Kind)
 }
 
 func withKind(kind event.OutcomeKind, b event.Batch, outcomes []event.Outcome) (found []event.Event) {
