@@ -16,7 +16,7 @@ const (
 )
 
 // link follows the bytes that the kernel has delivered slowly, for all producers of a relay. A
-// broker that is slow or hangs leaves no trace here.
+// broker that has read a request, and is slow to answer it or hangs, leaves no trace here.
 type link struct {
 	mu      sync.Mutex
 	movedAt time.Time

@@ -443,9 +443,8 @@ func (p *planner) resize(listed, fit, batchSize int) {
 	}
 }
 
-// followByteLimit raises rowsFit as much as the limit of bytes has risen, which it does eightfold
-// at the start of a relay's first backlog. Doubling would take several small batches more. It
-// requires mu.
+// followByteLimit raises rowsFit as much as the limit of bytes has risen, which it does at once
+// when a narrow link widens. Doubling would take several small batches more. It requires mu.
 func (p *planner) followByteLimit(request event.ClaimRequest) {
 	if p.lastBytes > 0 && request.Bytes > p.lastBytes {
 		p.rowsFit = int(min(int64(p.rowsFit)*request.Bytes/p.lastBytes, int64(request.Rows)))

@@ -42,7 +42,7 @@ type Config struct {
 	// them.
 	UsesSpares bool
 	// Link returns the state of the link to the brokers, so that a relay whose own link is too slow can
-	// leave its shards to the others. Outpaced is told when it does. Both may be nil.
+	// leave its shards to the others. Outpaced is told when it does. Set both or neither.
 	Link     func() event.Link
 	Outpaced func()
 	// QueueOwnershipCheck queues the check that this fleet still owns the table, ahead of each claim

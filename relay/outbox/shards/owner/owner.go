@@ -63,7 +63,7 @@ type Config struct {
 	// been inserted.
 	IsEnough, IsActive func() bool
 	// Link returns the state of the link to the brokers. Outpaced is called when the relay resigns
-	// because that link is too slow. Both may be nil.
+	// because that link is too slow. Set both or neither.
 	Link     func() event.Link
 	Outpaced func()
 }
