@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/relay/compare"
@@ -100,13 +100,13 @@ func fill(v reflect.Value) {
 // problem.
 func pluginStatus(t *testing.T, args ...string) []byte {
 	t.Helper()
-	relay := v1alpha1.OutboxRelay{
+	relay := v1beta1.OutboxRelay{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", Generation: 1},
-		Status:     filled[v1alpha1.OutboxRelayStatus](),
+		Status:     filled[v1beta1.OutboxRelayStatus](),
 	}
 	relay.Status.Conditions = []metav1.Condition{
-		{Type: v1alpha1.ConditionBacklogKnown, Status: metav1.ConditionTrue, ObservedGeneration: 1},
-		{Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, ObservedGeneration: 1, Reason: "SettingsInvalid", LastTransitionTime: metav1.Now()},
+		{Type: v1beta1.ConditionBacklogKnown, Status: metav1.ConditionTrue, ObservedGeneration: 1},
+		{Type: v1beta1.ConditionStalled, Status: metav1.ConditionTrue, ObservedGeneration: 1, Reason: "SettingsInvalid", LastTransitionTime: metav1.Now()},
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -114,7 +114,7 @@ func pluginStatus(t *testing.T, args ...string) []byte {
 		case strings.HasSuffix(r.URL.Path, "/outboxrelays/orders"):
 			_ = json.NewEncoder(w).Encode(relay)
 		case strings.HasSuffix(r.URL.Path, "/outboxrelays"):
-			_ = json.NewEncoder(w).Encode(v1alpha1.OutboxRelayList{Items: []v1alpha1.OutboxRelay{relay}})
+			_ = json.NewEncoder(w).Encode(v1beta1.OutboxRelayList{Items: []v1beta1.OutboxRelay{relay}})
 		default:
 			http.NotFound(w, r)
 		}

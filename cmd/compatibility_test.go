@@ -91,13 +91,16 @@ func apiFields(t *testing.T, resource string) (names []string) {
 		Spec struct {
 			Versions []struct {
 				Name   string
+				Served bool
 				Schema struct{ OpenAPIV3Schema fieldSchema }
 			}
 		}
 	}
 	require.NoError(t, yaml.Unmarshal([]byte(fileText(t, "../config/install/crd/outbox.relayfleet.io_"+resource+".yaml")), &crd))
 	for _, version := range crd.Spec.Versions {
-		names = append(names, version.Schema.OpenAPIV3Schema.names("field "+version.Name+" "+resource)...)
+		if version.Served {
+			names = append(names, version.Schema.OpenAPIV3Schema.names("field "+version.Name+" "+resource)...)
+		}
 	}
 	return names
 }

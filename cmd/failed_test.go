@@ -40,7 +40,8 @@ func failedEvents(t *testing.T) (config string, conn *pgx.Conn) {
 	text, _, _ := strings.Cut(server.URL("postgres", "relay"), "?")
 	require.NoError(t, os.WriteFile(uri, []byte(text), 0o600))
 	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, `
-version: 1
+version: 2
+destination: {protect: false}
 fleet: {namespace: shop, name: orders}
 table: {schema: public, name: outbox}
 topic: orders

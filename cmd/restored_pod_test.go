@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -27,11 +26,11 @@ func setNamespaceVariables(t *testing.T, pod *applycorev1.PodSpecApplyConfigurat
 }
 
 func TestPodsRestoredIntoAnotherNamespaceRefuseToStart(t *testing.T) {
-	relay := &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", UID: "original"}}
+	relay := &v1beta1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", UID: "original"}}
 	relay.Spec.Table, relay.Spec.Topic, relay.Spec.Kafka.BootstrapServers = "public.outbox", "orders", []string{"127.0.0.1:1"}
-	relay.Spec.Database.URIFrom = v1alpha1.SecretSource{SecretKeyRef: v1alpha1.KeyReference{Name: "db", Key: "uri"}}
+	relay.Spec.Database.URIFrom = v1beta1.SecretSource{SecretKeyRef: v1beta1.KeyReference{Name: "db", Key: "uri"}}
 	v1beta1.SetDefaults(&relay.Spec)
-	replay := &v1alpha1.OutboxReplay{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "again", UID: "replay"}}
+	replay := &v1beta1.OutboxReplay{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "again", UID: "replay"}}
 	replay.Spec.Selection.Until, replay.Spec.Reason, replay.Spec.RequestedBy = metav1.Now(), "test", "tester"
 	ofFleet, err := resources.RenderSettings(relay)
 	require.NoError(t, err)

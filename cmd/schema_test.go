@@ -134,7 +134,8 @@ func TestSchemaFromAnEmptyDatabaseToOneThatServes(t *testing.T) {
 	}
 	config := filepath.Join(dir, "settings.yaml")
 	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, `
-version: 1
+version: 2
+destination: {protect: false}
 table: {schema: public, name: outbox}
 topic: orders
 mapping: {preset: Relayfleet}

@@ -88,7 +88,7 @@ func TestRelayServesMetricsAndProfiles(t *testing.T) {
 	}
 	path := filepath.Join(t.TempDir(), "settings.yaml")
 	require.NoError(t, os.WriteFile(path, []byte(`
-version: 1
+version: 2
 table: {schema: public, name: outbox}
 topic: orders
 database: {uriFile: /nowhere/uri}
@@ -117,7 +117,7 @@ func TestRelayReportsUnsupportedSettings(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "settings.yaml")
 	write := func(uid string) {
 		require.NoError(t, os.WriteFile(path, []byte(`
-version: 1
+version: 2
 fleet: {namespace: shop, name: orders, uid: "`+uid+`"}
 table: {schema: public, name: outbox}
 topic: orders

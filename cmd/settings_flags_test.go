@@ -19,7 +19,8 @@ const (
 	madeUpPassword = "made-up-word"
 	madeUpURL      = "postgres://app:" + madeUpPassword + "@127.0.0.1:1/shop"
 	completeFile   = `
-version: 1
+version: 2
+mapping: {preset: Relayfleet}
 table: {schema: shop, name: events}
 topic: from-file
 ordering: {mode: None}
@@ -65,7 +66,7 @@ func TestFlagWinsOverVariableAndVariableOverFile(t *testing.T) {
 	s, err := loadFlags(t, settingsFlags{publishes: true}, "--topic", "from-flag")
 	require.NoError(t, err)
 	require.Equal(t, "from-flag", s.Topic)
-	require.Equal(t, settings.Kafka{BootstrapServers: []string{"variable:9092"}, Compression: settings.LZ4, Partitioner: settings.Murmur2}, s.Kafka)
+	require.Equal(t, settings.Kafka{BootstrapServers: []string{"variable:9092"}, Compression: settings.CompressionNone, Partitioner: settings.Murmur2}, s.Kafka)
 	require.Equal(t, settings.Table{Schema: "shop", Name: "events"}, s.Table)
 	require.Equal(t, settings.PresetRelayfleet, s.Mapping.Preset)
 	require.Equal(t, madeUpURL, s.Database.URL())

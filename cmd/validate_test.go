@@ -12,7 +12,6 @@ import (
 	"golang.org/x/text/transform"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -34,7 +33,7 @@ func TestEverySampleIsValid(t *testing.T) {
 	for _, file := range files {
 		data, err := os.ReadFile(file)
 		require.NoError(t, err)
-		var sample v1alpha1.OutboxRelay
+		var sample v1beta1.OutboxRelay
 		require.NoError(t, yaml.UnmarshalStrict(data, &sample), file)
 		v1beta1.SetDefaults(&sample.Spec)
 		rendered, err := resources.RenderSettings(&sample)
@@ -46,14 +45,14 @@ func TestEverySampleIsValid(t *testing.T) {
 func TestAMappingThatContradictsItselfIsInvalid(t *testing.T) {
 	const start = validSettings + "fleet: {}\n"
 	require.NoError(t, validate(t, []byte(start)))
-	require.ErrorContains(t, validate(t, []byte(start+"mapping: {statuses: {sent: READY}}")), `mapping.statuses: ready and sent are both "READY"`)
-	require.ErrorContains(t, validate(t, []byte(start+"mapping: {columns: {attempts: lease_until}}")), `are both "lease_until"`)
-	require.ErrorContains(t, validate(t, []byte(start+"mapping: {columns: {id: ''}}")), "mapping.columns.id")
-	require.ErrorContains(t, validate(t, []byte(start+"retention: {policy: Delete, statuses: [FAILED]}")),
+	require.ErrorContains(t, validate(t, []byte(start+"mapping: {preset: Relayfleet, statuses: {sent: READY}}")), `mapping.statuses: ready and sent are both "READY"`)
+	require.ErrorContains(t, validate(t, []byte(start+"mapping: {preset: Relayfleet, columns: {attempts: lease_until}}")), `are both "lease_until"`)
+	require.ErrorContains(t, validate(t, []byte(start+"mapping: {preset: Relayfleet, columns: {id: ''}}")), "mapping.columns.id")
+	require.ErrorContains(t, validate(t, []byte(start+"mapping: {preset: Relayfleet}\nretention: {policy: Delete, statuses: [FAILED]}")),
 		`retention.statuses: rows with status "FAILED" are not done and must not be deleted`)
 }
 
-const validSettings = "version: 1\ntable: {schema: public, name: outbox}\ntopic: t\nordering: {mode: None}\n" +
+const validSettings = "version: 2\ntable: {schema: public, name: outbox}\ntopic: t\nordering: {mode: None}\n" +
 	"database: {uriFile: /uri}\nkafka: {bootstrapServers: [\"kafka:9092\"]}\n"
 
 func TestValidateNamesASpaceThatSilentlyChangesAName(t *testing.T) {

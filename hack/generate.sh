@@ -21,8 +21,8 @@ replace_quantity_schema() {
 # shellcheck disable=SC2086 # CONTROLLER_GEN may be several words.
 {
 	$CONTROLLER_GEN object paths=./api/...
-	$CONTROLLER_GEN applyconfiguration paths=./api/v1alpha1
-	$CONTROLLER_GEN crd:omitToolVersion=true paths=./api/v1alpha1 output:crd:dir=config/install/crd
+	$CONTROLLER_GEN applyconfiguration paths=./api/v1beta1
+	$CONTROLLER_GEN crd:omitToolVersion=true paths=./api/v1beta1 output:crd:dir=config/install/crd
 	$CONTROLLER_GEN rbac:roleName=relayfleet-manager,fileName=zz_generated.role.yaml \
 		paths=./controllers/... output:rbac:dir=config/install/rbac/role
 	$CONTROLLER_GEN rbac:roleName=relayfleet-manager,fileName=zz_generated.roles.yaml \

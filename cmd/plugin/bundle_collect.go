@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -30,7 +30,7 @@ const (
 // missing.txt and continues.
 type bundle struct {
 	cluster *fleet.Cluster
-	relay   *v1alpha1.OutboxRelay
+	relay   *v1beta1.OutboxRelay
 	version string
 	// objects are the collected objects, each as kind/name.
 	objects map[types.UID]string
@@ -115,7 +115,7 @@ func (b *bundle) collectRelays(ctx context.Context) {
 }
 
 func (b *bundle) collectReplays(ctx context.Context) {
-	var replays v1alpha1.OutboxReplayList
+	var replays v1beta1.OutboxReplayList
 	if b.noteResult("OutboxReplays", b.cluster.Client.List(ctx, &replays, client.InNamespace(b.relay.Namespace))) {
 		for i := range replays.Items {
 			if replay := &replays.Items[i]; replay.Spec.Relay.Name == b.relay.Name {

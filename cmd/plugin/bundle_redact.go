@@ -7,7 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -73,7 +73,7 @@ func keepFields(list any, names []string) {
 func redactAnnotations(node any) {
 	annotations, _ := node.(map[string]any)
 	for name := range annotations {
-		if prefix, _, _ := strings.Cut(name, "/"); prefix != v1alpha1.GroupVersion.Group && prefix != "deployment.kubernetes.io" {
+		if prefix, _, _ := strings.Cut(name, "/"); prefix != v1beta1.GroupVersion.Group && prefix != "deployment.kubernetes.io" {
 			annotations[name] = redacted
 		}
 	}
@@ -90,7 +90,7 @@ func redactEnvironment(list any) {
 }
 
 // redactReplay removes everything that can name an event. The lists keep their lengths.
-func redactReplay(replay *v1alpha1.OutboxReplay) {
+func redactReplay(replay *v1beta1.OutboxReplay) {
 	selection := &replay.Spec.Selection
 	for _, list := range [][]string{selection.Keys, selection.IDs, replay.Status.Sample} {
 		for i := range list {

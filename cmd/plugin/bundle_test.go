@@ -21,7 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
@@ -51,13 +51,13 @@ func readBundle(t *testing.T, path string) map[string]string {
 }
 
 // createOperatorObjects creates a replay, and what the operator creates for it and for the fleet.
-func createOperatorObjects(t *testing.T, relay *v1alpha1.OutboxRelay) (settings string) {
+func createOperatorObjects(t *testing.T, relay *v1beta1.OutboxRelay) (settings string) {
 	t.Helper()
-	replay := &v1alpha1.OutboxReplay{
+	replay := &v1beta1.OutboxReplay{
 		ObjectMeta: metav1.ObjectMeta{Namespace: relay.Namespace, Name: "again", Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: bundleCanary}},
-		Spec: v1alpha1.OutboxReplaySpec{
-			Relay: v1alpha1.ObjectReference{Name: relay.Name}, Reason: bundleCanary, RequestedBy: "me",
-			Selection: v1alpha1.ReplaySelection{FailedBefore: metav1.Now(), Keys: []string{bundleCanary}, IDs: []string{bundleCanary}, ErrorPattern: bundleCanary},
+		Spec: v1beta1.OutboxReplaySpec{
+			Relay: v1beta1.ObjectReference{Name: relay.Name}, Reason: bundleCanary, RequestedBy: "me",
+			Selection: v1beta1.ReplaySelection{FailedBefore: metav1.Now(), Keys: []string{bundleCanary}, IDs: []string{bundleCanary}, ErrorPattern: bundleCanary},
 		},
 	}
 	require.NoError(t, plugintest.Admin.Create(t.Context(), replay))
@@ -94,9 +94,9 @@ func injectSidecar(pod *corev1.Pod) {
 
 func TestBundleHasTheFleetAndNoSecrets(t *testing.T) {
 	namespace := plugintest.Namespace(t)
-	relay := plugintest.Fleet(t, namespace, "orders", func(relay *v1alpha1.OutboxRelay) {
+	relay := plugintest.Fleet(t, namespace, "orders", func(relay *v1beta1.OutboxRelay) {
 		relay.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: bundleCanary}
-		relay.Spec.Pod.Annotations = map[string]v1alpha1.AnnotationValue{"mesh.invalid/token": bundleCanary}
+		relay.Spec.Pod.Annotations = map[string]v1beta1.AnnotationValue{"mesh.invalid/token": bundleCanary}
 	})
 	settings := createOperatorObjects(t, relay)
 	pod := createRelayPod(t, relay, "relay", func(pod *corev1.Pod) { markPodRestarted(pod); injectSidecar(pod) })

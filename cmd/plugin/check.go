@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -98,10 +97,9 @@ func checkFleet(ctx context.Context, cluster *fleet.Cluster, manifest *unstructu
 	if cluster.NamespaceIsExplicit && manifest.GetNamespace() != cluster.Namespace {
 		r.problems = append(r.problems, "metadata.namespace differs from --namespace "+cluster.Namespace)
 	}
-	version := v1beta1.SchemeGroupVersion.String()
-	if manifest.GetAPIVersion() != version && manifest.GetAPIVersion() != v1alpha1.GroupVersion.String() {
-		r.problems = append(r.problems, fmt.Sprintf("apiVersion must be %s, not %q", version, manifest.GetAPIVersion()))
-		manifest.SetAPIVersion(version)
+	if err := settings.CheckAPIVersion(manifest.GetAPIVersion(), manifest.GetKind()); err != nil {
+		r.problems = append(r.problems, err.Error())
+		manifest.SetAPIVersion(v1beta1.GroupVersion.String())
 	}
 	if err := r.askServer(ctx, cluster, manifest); err != nil {
 		return nil, cluster.Explain(err)
@@ -112,11 +110,11 @@ func checkFleet(ctx context.Context, cluster *fleet.Cluster, manifest *unstructu
 	return r, nil
 }
 
-func (r *checkResult) checkAsRelay(manifest *unstructured.Unstructured) (relay *v1alpha1.OutboxRelay, parsed settings.Settings, ok bool) {
+func (r *checkResult) checkAsRelay(manifest *unstructured.Unstructured) (relay *v1beta1.OutboxRelay, parsed settings.Settings, ok bool) {
 	// Drop the CPU and memory quantities. Relays do not read them, and one with a huge exponent
 	// takes minutes to parse.
 	unstructured.RemoveNestedField(manifest.Object, "spec", "pod", "resources")
-	relay = &v1alpha1.OutboxRelay{}
+	relay = &v1beta1.OutboxRelay{}
 	// Look for unknown fields only if the API server has not done so, because the cluster's CRD may
 	// be newer than this plugin.
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(manifest.Object, relay, !r.serverAnswered); err != nil {
@@ -127,9 +125,7 @@ func (r *checkResult) checkAsRelay(manifest *unstructured.Unstructured) (relay *
 			return nil, parsed, false
 		}
 	}
-	if manifest.GetAPIVersion() == v1beta1.SchemeGroupVersion.String() {
-		v1beta1.SetDefaults(&relay.Spec)
-	}
+	v1beta1.SetDefaults(&relay.Spec)
 	r.noteChangedDefaults(manifest, &relay.Spec)
 	rendered, err := resources.RenderSettings(relay)
 	if err == nil {
@@ -146,7 +142,7 @@ func (r *checkResult) checkAsRelay(manifest *unstructured.Unstructured) (relay *
 // noteChangedDefaults warns if the file omits a field whose default differs from the existing
 // fleet's value. kubectl apply keeps the old value, so the difference would show only when the
 // fleet is recreated from the file.
-func (r *checkResult) noteChangedDefaults(manifest *unstructured.Unstructured, spec *v1alpha1.OutboxRelaySpec) {
+func (r *checkResult) noteChangedDefaults(manifest *unstructured.Unstructured, spec *v1beta1.OutboxRelaySpec) {
 	if r.existing == nil {
 		return
 	}
@@ -155,8 +151,7 @@ func (r *checkResult) noteChangedDefaults(manifest *unstructured.Unstructured, s
 		fields := strings.Split("spec."+path, ".")
 		_, isWritten, _ := unstructured.NestedString(manifest.Object, fields...)
 		current, _, _ := unstructured.NestedString(r.existing.Object, fields...)
-		usesDefault := !isWritten && fromFile != ""
-		if usesDefault && current != fromFile {
+		if !isWritten && current != fromFile {
 			r.notes = append(r.notes, fmt.Sprintf("the fleet has %s %s, and a new fleet from this file gets %s: "+
 				"write the value into the file", path, current, fromFile))
 		}

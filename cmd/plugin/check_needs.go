@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -29,7 +29,7 @@ func (k mountedKey) String() string {
 	return fmt.Sprintf("%s %s, key %s (%s)", k.kind, k.name, k.key, k.use)
 }
 
-func (r *checkResult) checkNeeds(ctx context.Context, cluster *fleet.Cluster, relay *v1alpha1.OutboxRelay, s settings.Settings) {
+func (r *checkResult) checkNeeds(ctx context.Context, cluster *fleet.Cluster, relay *v1beta1.OutboxRelay, s settings.Settings) {
 	r.needs = tablesAndTopics(relay.Spec.Provision, s)
 	for _, need := range mountedKeys(relay) {
 		r.needs = append(r.needs, need.String())
@@ -65,7 +65,7 @@ func keysOf(ctx context.Context, cluster *fleet.Cluster, namespace string, need 
 	return append(slices.Sorted(maps.Keys(object.Data)), slices.Sorted(maps.Keys(object.BinaryData))...), nil
 }
 
-func tablesAndTopics(provision v1alpha1.Provision, s settings.Settings) []string {
+func tablesAndTopics(provision v1beta1.Provision, s settings.Settings) []string {
 	table, topic := "", ""
 	if provision.Table != nil {
 		table = "; spec.provision creates it"
@@ -95,7 +95,7 @@ func tablesAndTopics(provision v1alpha1.Provision, s settings.Settings) []string
 
 // mountedKeys lists the Secret and ConfigMap keys that the fleet's pods need. It takes them from
 // the pod templates that the operator would create, so that the list is never out of date.
-func mountedKeys(relay *v1alpha1.OutboxRelay) (needs []mountedKey) {
+func mountedKeys(relay *v1beta1.OutboxRelay) (needs []mountedKey) {
 	pod := resources.Deployment(relay, resources.Fleet{}).Spec.Template.Spec
 	add := func(kind, name, volume string, items []applycorev1.KeyToPathApplyConfiguration) {
 		for _, item := range items {

@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -64,7 +64,7 @@ func (r *checkResult) askServer(ctx context.Context, cluster *fleet.Cluster, man
 func mayWriteFleets(ctx context.Context, cluster *fleet.Cluster, verb, namespace, name string) bool {
 	review, err := cluster.Kubernetes.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, &authorizationv1.SelfSubjectAccessReview{
 		Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &authorizationv1.ResourceAttributes{
-			Verb: verb, Group: v1alpha1.GroupVersion.Group, Resource: "outboxrelays", Namespace: namespace, Name: name,
+			Verb: verb, Group: v1beta1.GroupVersion.Group, Resource: "outboxrelays", Namespace: namespace, Name: name,
 		}},
 	}, metav1.CreateOptions{})
 	return err != nil || review.Status.Allowed

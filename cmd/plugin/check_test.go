@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
@@ -108,7 +108,7 @@ func TestCheckReadsEveryFormAndStoresNothing(t *testing.T) {
   unchecked the logins, the table and the topic: only relays reach the database and the brokers
 `, stdout, form)
 	}
-	var stored v1alpha1.OutboxRelayList
+	var stored v1beta1.OutboxRelayList
 	require.NoError(t, plugintest.Admin.List(t.Context(), &stored, client.InNamespace(namespace)))
 	require.Empty(t, stored.Items)
 }
@@ -143,7 +143,7 @@ func TestCheckValidatesAChangeOfAnExistingFleet(t *testing.T) {
 	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", nil)
 	kubeconfig := plugintest.Kubeconfig(t, "admin", "system:masters")
 	changed := relay.DeepCopy()
-	changed.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("OutboxRelay"))
+	changed.SetGroupVersionKind(v1beta1.GroupVersion.WithKind("OutboxRelay"))
 	check := func(batchSize int32, flags ...string) (string, error) {
 		changed.Spec.BatchSize = batchSize
 		text, err := json.Marshal(changed)

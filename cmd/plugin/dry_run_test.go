@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
@@ -28,7 +28,7 @@ func TestDryRunNoneIsARealRun(t *testing.T) {
 	o := newPlayedOperator(t)
 	c := startLive(t, nil, o.args("--dry-run=none", "--execute")...)
 	o.count(3)
-	o.report(true, "Replayed", v1alpha1.OutboxReplayStatus{Replayed: new(int64(3))})
+	o.report(true, "Replayed", v1beta1.OutboxReplayStatus{Replayed: new(int64(3))})
 	require.NoError(t, c.wait())
 }
 
@@ -65,7 +65,7 @@ func TestDryRunTakenForANamespaceIsRefused(t *testing.T) {
 func TestDryRunLeavesAFleetAlone(t *testing.T) {
 	shop := plugintest.Namespace(t)
 	before := plugintest.Fleet(t, shop, "orders", nil)
-	suspended := plugintest.Fleet(t, shop, "mails", func(r *v1alpha1.OutboxRelay) { r.Spec.Suspend = true })
+	suspended := plugintest.Fleet(t, shop, "mails", func(r *v1beta1.OutboxRelay) { r.Spec.Suspend = true })
 	for args, want := range map[string]string{
 		"suspend orders --dry-run":                   "/orders would be suspended (dry run).\n",
 		"resume mails --dry-run=client":              "/mails would be resumed (dry run).\n",

@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/streaming/pkg/httpstream/wsstream"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
@@ -108,7 +108,7 @@ func TestFailedShowKeepsLayoutAndDropsControlCharacters(t *testing.T) {
 func TestFailedNamesWhatStopsIt(t *testing.T) {
 	namespace := plugintest.Namespace(t)
 	createRelayPod(t, plugintest.Fleet(t, namespace, "orders", nil), "relay", nil)
-	plugintest.Fleet(t, namespace, "suspended", func(relay *v1alpha1.OutboxRelay) { relay.Spec.Suspend = true })
+	plugintest.Fleet(t, namespace, "suspended", func(relay *v1beta1.OutboxRelay) { relay.Spec.Suspend = true })
 	plugintest.Fleet(t, namespace, "empty", nil)
 	refusing, _ := withRelayAnswer(t, "", "relayfleet: the table is missing\n")
 	flooding, _ := withRelayAnswer(t, strings.Repeat("x", 33<<20), "")

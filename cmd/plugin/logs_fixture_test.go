@@ -19,7 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/rest"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
@@ -57,7 +57,7 @@ func kubeconfigFor(t *testing.T, server string) (kubeconfig string) {
 
 // createRelayPod creates a running relay that is not ready. change may be nil, and may edit the
 // status too.
-func createRelayPod(t *testing.T, relay *v1alpha1.OutboxRelay, name string, change func(*corev1.Pod)) *corev1.Pod {
+func createRelayPod(t *testing.T, relay *v1beta1.OutboxRelay, name string, change func(*corev1.Pod)) *corev1.Pod {
 	t.Helper()
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
@@ -97,13 +97,13 @@ func markPodPending(pod *corev1.Pod) { pod.Status = corev1.PodStatus{Phase: core
 func userWithRule(t *testing.T, namespace string, rule rbacv1.PolicyRule) (kubeconfig string) {
 	t.Helper()
 	name := metav1.ObjectMeta{Namespace: namespace, Name: "user-of-" + namespace}
-	read := rbacv1.PolicyRule{APIGroups: []string{v1alpha1.GroupVersion.Group}, Resources: []string{"outboxrelays"}, Verbs: []string{"get"}}
+	read := rbacv1.PolicyRule{APIGroups: []string{v1beta1.GroupVersion.Group}, Resources: []string{"outboxrelays"}, Verbs: []string{"get"}}
 	require.NoError(t, plugintest.Admin.Create(t.Context(), &rbacv1.Role{ObjectMeta: name, Rules: []rbacv1.PolicyRule{read, rule}}))
 	require.NoError(t, plugintest.Admin.Create(t.Context(), &rbacv1.RoleBinding{
 		ObjectMeta: name, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: name.Name}, Subjects: []rbacv1.Subject{{Kind: "User", Name: name.Name}},
 	}))
 	review := authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{User: name.Name, ResourceAttributes: &authorizationv1.ResourceAttributes{
-		Namespace: namespace, Verb: "get", Group: v1alpha1.GroupVersion.Group, Resource: "outboxrelays",
+		Namespace: namespace, Verb: "get", Group: v1beta1.GroupVersion.Group, Resource: "outboxrelays",
 	}}}
 	require.Eventually(t, func() bool {
 		answer := review.DeepCopy()

@@ -7,13 +7,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 func TestStatusFormats(t *testing.T) {
 	shop := plugintest.Namespace(t)
-	plugintest.Fleet(t, shop, "orders", func(r *v1alpha1.OutboxRelay) {
+	plugintest.Fleet(t, shop, "orders", func(r *v1beta1.OutboxRelay) {
 		r.Status.Backlog.OldestUnsentAgeSeconds, r.Status.Version = new(int64(600)), "v1\x1b"
 	})
 	const header = "NAMESPACE NAME STATE LAG/TARGET WAITING FAILED BLOCKED EVENTS/S RELAYS REASON OLDEST DELIVERY ORDERING TABLE TOPIC VERSION"

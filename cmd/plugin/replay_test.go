@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
@@ -33,15 +33,15 @@ func (o playedOperator) args(flags ...string) []string {
 	return append([]string{"replay", "orders", "-n", o.namespace, "--reason", "topic created"}, flags...)
 }
 
-func (o playedOperator) replays() []v1alpha1.OutboxReplay {
-	var list v1alpha1.OutboxReplayList
+func (o playedOperator) replays() []v1beta1.OutboxReplay {
+	var list v1beta1.OutboxReplayList
 	assert.NoError(o.t, plugintest.Admin.List(o.t.Context(), &list, client.InNamespace(o.namespace)))
 	return list.Items
 }
 
-func (o playedOperator) await(execute bool) *v1alpha1.OutboxReplay {
+func (o playedOperator) await(execute bool) *v1beta1.OutboxReplay {
 	o.t.Helper()
-	var found []v1alpha1.OutboxReplay
+	var found []v1beta1.OutboxReplay
 	require.Eventually(o.t, func() bool {
 		found = o.replays()
 		return len(found) == 1 && found[0].Spec.Execute == execute
@@ -49,15 +49,15 @@ func (o playedOperator) await(execute bool) *v1alpha1.OutboxReplay {
 	return &found[0]
 }
 
-func (o playedOperator) report(execute bool, reason string, status v1alpha1.OutboxReplayStatus) *v1alpha1.OutboxReplay {
+func (o playedOperator) report(execute bool, reason string, status v1beta1.OutboxReplayStatus) *v1beta1.OutboxReplay {
 	o.t.Helper()
 	replay := o.await(execute)
-	ready := metav1.Condition{Type: v1alpha1.ConditionReady, Status: "False", Reason: reason, Message: "the operator's\x1b message"}
+	ready := metav1.Condition{Type: v1beta1.ConditionReady, Status: "False", Reason: reason, Message: "the operator's\x1b message"}
 	switch reason {
 	case "DryRun", "Replayed", "Discarded", "MarkedFailed":
 		ready.Status = "True"
 	case "AuditTableMissing":
-		meta.SetStatusCondition(&status.Conditions, metav1.Condition{Type: v1alpha1.ConditionStalled, Status: "True", Reason: reason})
+		meta.SetStatusCondition(&status.Conditions, metav1.Condition{Type: v1beta1.ConditionStalled, Status: "True", Reason: reason})
 	}
 	meta.SetStatusCondition(&status.Conditions, ready)
 	status.ObservedGeneration = replay.Generation
@@ -66,9 +66,9 @@ func (o playedOperator) report(execute bool, reason string, status v1alpha1.Outb
 	return replay
 }
 
-func (o playedOperator) count(selected int64) *v1alpha1.OutboxReplay {
+func (o playedOperator) count(selected int64) *v1beta1.OutboxReplay {
 	o.t.Helper()
-	return o.report(false, "DryRun", v1alpha1.OutboxReplayStatus{Selected: &selected, Sample: []string{"7", "8\x1b[2J"}})
+	return o.report(false, "DryRun", v1beta1.OutboxReplayStatus{Selected: &selected, Sample: []string{"7", "8\x1b[2J"}})
 }
 
 func TestReplayCountsAndThenExecutes(t *testing.T) {
@@ -79,11 +79,11 @@ func TestReplayCountsAndThenExecutes(t *testing.T) {
 	assert.Equal(t, "topic created", spec.Reason)
 	assert.WithinRange(t, spec.Selection.FailedBefore.Time, started, time.Now().Add(time.Second))
 	spec.Selection.FailedBefore = metav1.Time{}
-	assert.Equal(t, v1alpha1.ReplaySelection{IDs: []string{"7", "8"}, Keys: []string{"k"}, ErrorPattern: "%large%", Limit: 2}, spec.Selection)
+	assert.Equal(t, v1beta1.ReplaySelection{IDs: []string{"7", "8"}, Keys: []string{"k"}, ErrorPattern: "%large%", Limit: 2}, spec.Selection)
 
-	o.report(true, "Running", v1alpha1.OutboxReplayStatus{Selected: new(int64(2)), Replayed: new(int64(1))})
+	o.report(true, "Running", v1beta1.OutboxReplayStatus{Selected: new(int64(2)), Replayed: new(int64(1))})
 	c.expect("(?s)Selected: 2\nFirst ids: 7, 8.*more events may match.*1 of 2")
-	o.report(true, "Replayed", v1alpha1.OutboxReplayStatus{Selected: new(int64(2)), Replayed: new(int64(2)), Skipped: new(int64(0)), FailedAgain: new(int64(1)), Pending: new(int64(0))})
+	o.report(true, "Replayed", v1beta1.OutboxReplayStatus{Selected: new(int64(2)), Replayed: new(int64(2)), Skipped: new(int64(0)), FailedAgain: new(int64(1)), Pending: new(int64(0))})
 	require.NoError(t, c.wait())
 	assert.Contains(t, c.text(), "Queued for publication again: 2.")
 	assert.Contains(t, c.text(), "Failed again: 1. Not published yet: 0.")
@@ -103,8 +103,8 @@ func TestDiscardNeedsAnOperatorThatKnowsIt(t *testing.T) {
 	c = startLive(t, nil, args...)
 	replay = o.await(false)
 	require.True(t, replay.Spec.Discard)
-	o.report(false, "DryRun", v1alpha1.OutboxReplayStatus{Selected: new(int64(1)), Request: resources.ReplayRequest(replay)})
-	o.report(true, "Discarded", v1alpha1.OutboxReplayStatus{Selected: new(int64(1)), Discarded: new(int64(1)), Skipped: new(int64(0))})
+	o.report(false, "DryRun", v1beta1.OutboxReplayStatus{Selected: new(int64(1)), Request: resources.ReplayRequest(replay)})
+	o.report(true, "Discarded", v1beta1.OutboxReplayStatus{Selected: new(int64(1)), Discarded: new(int64(1)), Skipped: new(int64(0))})
 	require.NoError(t, c.wait())
 	assert.Contains(t, c.text(), "Discarded, and kept in relayfleet_replay: 1.")
 }
@@ -116,19 +116,19 @@ func TestMarkSelectsByTopic(t *testing.T) {
 	require.ErrorContains(t, err, "--for-topic is empty")
 
 	c := startLive(t, nil, append(args, "--for-topic=ordres")...)
-	o.report(false, "Running", v1alpha1.OutboxReplayStatus{}) // An older operator gives a dry run this reason.
+	o.report(false, "Running", v1beta1.OutboxReplayStatus{}) // An older operator gives a dry run this reason.
 	c.expect("  counting")
 	spec := o.count(2).Spec
 	require.True(t, spec.MarkFailed)
 	require.Equal(t, []string{"ordres"}, spec.Selection.Topics)
-	o.report(true, "MarkedFailed", v1alpha1.OutboxReplayStatus{Selected: new(int64(2)), Marked: new(int64(2)), Skipped: new(int64(0))})
+	o.report(true, "MarkedFailed", v1beta1.OutboxReplayStatus{Selected: new(int64(2)), Marked: new(int64(2)), Skipped: new(int64(0))})
 	require.NoError(t, c.wait())
 	assert.Contains(t, c.text(), "Marked as FAILED: 2.")
 }
 
 func TestRepublishOfARangeSaysThatRowsAreNotKept(t *testing.T) {
 	o := playedOperator{t, plugintest.Namespace(t)}
-	plugintest.Fleet(t, o.namespace, "orders", func(r *v1alpha1.OutboxRelay) { r.Spec.Mapping.Preset = "Queue" })
+	plugintest.Fleet(t, o.namespace, "orders", func(r *v1beta1.OutboxRelay) { r.Spec.Mapping.Preset = "Queue" })
 	c := startLive(t, nil, o.args("--republish", "--since=2026-12-01T09:00:00.5Z", "--until=2026-12-01T10:00:00Z")...)
 	require.True(t, o.count(0).Spec.Republish)
 	require.NoError(t, c.wait())
@@ -177,7 +177,7 @@ func TestStalledReplaySaysWhatToDo(t *testing.T) {
 		if execute {
 			o.count(3)
 		}
-		o.report(execute, "AuditTableMissing", v1alpha1.OutboxReplayStatus{})
+		o.report(execute, "AuditTableMissing", v1beta1.OutboxReplayStatus{})
 		err := c.wait()
 		require.ErrorContains(t, err, "is Stalled (AuditTableMissing): the operator's\uFFFD message\nRun `relayfleet schema apply`")
 		assert.Equal(t, !execute, strings.Contains(err.Error(), "run this command again"), "a dry run goes no further by itself")
@@ -194,9 +194,9 @@ func TestDeletedReplayEndsTheCommand(t *testing.T) {
 }
 
 func TestDryRunOfAnotherTableIsNotExecuted(t *testing.T) {
-	withTableRef := func(r *v1alpha1.OutboxRelay) {
+	withTableRef := func(r *v1beta1.OutboxRelay) {
 		makeFailed(r)
-		r.Spec.Table, r.Spec.TableRef = "", &v1alpha1.TableReference{Schema: "public", Name: "outbox"}
+		r.Spec.Table, r.Spec.TableRef = "", &v1beta1.TableReference{Schema: "public", Name: "outbox"}
 	}
 	for _, change := range []string{"recreated", "database", "tableRef"} {
 		o := playedOperator{t, plugintest.Namespace(t)}

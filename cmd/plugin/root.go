@@ -8,7 +8,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -58,7 +58,7 @@ Where a command takes NAME, you can write orders, shop/orders or outboxrelay/ord
 // warnOfUndo prints a warning if a GitOps tool may revert a change to the fields. It ignores
 // errors, because an emergency stop must not depend on permission to read the fleet.
 func warnOfUndo(c *cobra.Command, cluster *fleet.Cluster, key client.ObjectKey, fields ...string) {
-	relay := &v1alpha1.OutboxRelay{}
+	relay := &v1beta1.OutboxRelay{}
 	if cluster.Client.Get(c.Context(), key, relay) == nil {
 		if warning := fleet.UndoWarning(relay, fields...); warning != "" {
 			if !cluster.Selector.Empty() {

@@ -7,18 +7,18 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 func TestSuspendScaleAndResume(t *testing.T) {
 	namespace := plugintest.Namespace(t)
-	key := client.ObjectKeyFromObject(plugintest.Fleet(t, namespace, "orders", func(r *v1alpha1.OutboxRelay) { r.Spec.Scaling.MinReplicas = 2 }))
-	specAfter := func(sentence string, args ...string) v1alpha1.OutboxRelaySpec {
+	key := client.ObjectKeyFromObject(plugintest.Fleet(t, namespace, "orders", func(r *v1beta1.OutboxRelay) { r.Spec.Scaling.MinReplicas = 2 }))
+	specAfter := func(sentence string, args ...string) v1beta1.OutboxRelaySpec {
 		out, err := run(t, append(args, "orders", "-n", namespace)...)
 		require.NoError(t, err)
 		assert.Contains(t, out, sentence)
-		var relay v1alpha1.OutboxRelay
+		var relay v1beta1.OutboxRelay
 		require.NoError(t, plugintest.Admin.Get(t.Context(), key, &relay))
 		for _, fields := range relay.ManagedFields {
 			assert.NotRegexp(t, "^kubectl", fields.Manager, "Flux would undo the change")
@@ -27,13 +27,13 @@ func TestSuspendScaleAndResume(t *testing.T) {
 	}
 	spec := specAfter("mode Manual: its size is 3", "scale", "--replicas=3")
 	assert.Equal(t, new(int32(3)), spec.Replicas)
-	assert.Equal(t, v1alpha1.Scaling{Mode: "Manual", MinReplicas: 2}, spec.Scaling)
+	assert.Equal(t, v1beta1.Scaling{Mode: "Manual", MinReplicas: 2}, spec.Scaling)
 
 	assert.True(t, specAfter("is suspended", "suspend").Suspend)
 
 	spec = specAfter("from 2 to 20 relays.\nThe fleet is suspended", "scale", "--max=20")
 	assert.Nil(t, spec.Replicas)
-	assert.Equal(t, v1alpha1.Scaling{Mode: "Auto", MinReplicas: 2, MaxReplicas: 20}, spec.Scaling)
+	assert.Equal(t, v1beta1.Scaling{Mode: "Auto", MinReplicas: 2, MaxReplicas: 20}, spec.Scaling)
 
 	assert.False(t, specAfter("is resumed", "resume").Suspend)
 }

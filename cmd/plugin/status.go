@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -81,7 +81,7 @@ func (v *statusView) connect(connect connector, args []string) (*fleet.Cluster, 
 }
 
 func (v *statusView) run(ctx context.Context, cluster *fleet.Cluster, watch bool) (err error) {
-	var relays []*v1alpha1.OutboxRelay
+	var relays []*v1beta1.OutboxRelay
 	if v.name != "" {
 		relay, err := cluster.Get(ctx, client.ObjectKey{Namespace: cluster.Namespace, Name: v.name})
 		if err != nil {
@@ -167,8 +167,8 @@ func (v *statusView) noFleets() string { return "There are " + noFleetsIn(v.scop
 type fleetStatus struct {
 	fleet.Summary `json:",inline"`
 
-	Scaling *v1alpha1.ScalingStatus `json:"scaling,omitempty"`
-	relay   *v1alpha1.OutboxRelay
+	Scaling *v1beta1.ScalingStatus `json:"scaling,omitempty"`
+	relay   *v1beta1.OutboxRelay
 }
 
 // MarshalJSON writes each "state" with the values that scripts rely on (see fleet.ScriptState), and
@@ -190,7 +190,7 @@ func (f fleetStatus) MarshalJSON() ([]byte, error) {
 func (f fleetStatus) key() string { return f.Namespace + "/" + f.Name }
 
 // statusesOf summarizes the fleets, the worst first. It never returns nil, which is null in JSON.
-func statusesOf(relays []*v1alpha1.OutboxRelay, now time.Time, absent fleet.AbsentOperators, flags ...string) []fleetStatus {
+func statusesOf(relays []*v1beta1.OutboxRelay, now time.Time, absent fleet.AbsentOperators, flags ...string) []fleetStatus {
 	fleets := make([]fleetStatus, 0, len(relays))
 	for _, relay := range relays {
 		summary := fleet.Summarize(relay, now).WithOperators(absent).WithFlags(flags)

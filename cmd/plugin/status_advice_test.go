@@ -12,7 +12,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -21,7 +21,7 @@ import (
 )
 
 // fleetWith takes a type, a status and a reason for each condition.
-func fleetWith(words ...string) *v1alpha1.OutboxRelay {
+func fleetWith(words ...string) *v1beta1.OutboxRelay {
 	relay := plugintest.HealthyFleet("shop", "orders")
 	for i := 0; i < len(words); i += 3 {
 		plugintest.SetCondition(relay, words[i], metav1.ConditionStatus(words[i+1]), words[i+2], "")
@@ -30,7 +30,7 @@ func fleetWith(words ...string) *v1alpha1.OutboxRelay {
 }
 
 func TestHeadlineNamesTheCause(t *testing.T) {
-	suspended := func(generation int64, relay *v1alpha1.OutboxRelay) *v1alpha1.OutboxRelay {
+	suspended := func(generation int64, relay *v1beta1.OutboxRelay) *v1beta1.OutboxRelay {
 		relay.Spec.Suspend, relay.Generation = true, generation
 		return relay
 	}
@@ -40,7 +40,7 @@ func TestHeadlineNamesTheCause(t *testing.T) {
 		{Type: "Available", Status: "False", Reason: "RelaysNotReady"},
 		{Type: "Ready", Status: "False", Reason: "CredentialsMissing"},
 	}
-	for want, relay := range map[string]*v1alpha1.OutboxRelay{
+	for want, relay := range map[string]*v1beta1.OutboxRelay{
 		"NotReady CredentialsMissing": starting,
 		"Outage TableNotOwned":        fleetWith("TableOwned", "Unknown", "TableNotOwned"),
 		"Publishing RelaysRunning":    fleetWith("TableOwned", "Unknown", "NotProven"),
@@ -62,7 +62,7 @@ func TestAdviceNamesMissingRelaysAndIndexesFirst(t *testing.T) {
 	for _, symptom := range [][]string{nil, behind, {"DatabaseReachable", "False", "DatabaseFailed"}} {
 		relay := fleetWith(append(symptom, "SchemaValid", "True", "IndexesMissing")...)
 		assert.Regexp(t, "indexes.*schema check", fleet.Summarize(relay, time.Now()).Next, symptom)
-		relay.Spec.Provision.Table = &v1alpha1.ProvisionTable{}
+		relay.Spec.Provision.Table = &v1beta1.ProvisionTable{}
 		assert.Contains(t, fleet.Summarize(relay, time.Now()).Next, "remove `spec.provision`", symptom)
 	}
 }
@@ -70,8 +70,8 @@ func TestAdviceNamesMissingRelaysAndIndexesFirst(t *testing.T) {
 func TestOldSampleIsNotShownAsCurrent(t *testing.T) {
 	outdated := fleetWith()
 	outdated.Status.Backlog.SampledAt.Time = time.Now().Add(-time.Hour)
-	for _, relay := range []*v1alpha1.OutboxRelay{outdated, fleetWith("BacklogKnown", "Unknown", "Suspended"), fleetWith("BacklogKnown", "False", "TableNotSampled")} {
-		row := new(fleetTable).row(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0])
+	for _, relay := range []*v1beta1.OutboxRelay{outdated, fleetWith("BacklogKnown", "Unknown", "Suspended"), fleetWith("BacklogKnown", "False", "TableNotSampled")} {
+		row := new(fleetTable).row(statusesOf([]*v1beta1.OutboxRelay{relay}, time.Now(), nil)[0])
 		assert.Equal(t, []string{"-/30s", "-", "-", "-"}, row[3:7])
 	}
 }
@@ -80,19 +80,19 @@ func TestStatusSaysThatReplicasAreIgnored(t *testing.T) {
 	const note = "spec.replicas is ignored in mode Auto"
 	relay := fleetWith()
 	screen := func() string {
-		status := statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0]
+		status := statusesOf([]*v1beta1.OutboxRelay{relay}, time.Now(), nil)[0]
 		return strings.Join(fleetScreen(status, time.Now(), maxScreenWidth, false), "\n")
 	}
 	assert.NotContains(t, screen(), note)
 	relay.Spec.Replicas = new(int32(5))
 	assert.Contains(t, screen(), note)
-	relay.Spec.Scaling.Mode = v1alpha1.ScalingManual
+	relay.Spec.Scaling.Mode = v1beta1.ScalingManual
 	assert.NotContains(t, screen(), note)
 }
 
 func TestOutageIsNoReasonForMoreRelays(t *testing.T) {
 	relay := fleetWith("BrokerReachable", "False", "BrokerUnreachable", "BacklogWithinTarget", "False", "BacklogOverTarget")
-	relay.Spec.Scaling.Mode = v1alpha1.ScalingManual
+	relay.Spec.Scaling.Mode = v1beta1.ScalingManual
 	summary := fleet.Summarize(relay, time.Now())
 	assert.Len(t, summary.Problems, 1)
 	assert.NotContains(t, summary.Next, "scale")
@@ -185,7 +185,7 @@ func TestRateLimitIsNoReasonForMoreRelays(t *testing.T) {
 
 func TestAdviceStaysInTheChosenContext(t *testing.T) {
 	namespace, path := plugintest.Namespace(t), plugintest.Kubeconfig(t, "admin", "system:masters")
-	plugintest.Fleet(t, namespace, "orders", func(r *v1alpha1.OutboxRelay) { r.Spec.Suspend = true })
+	plugintest.Fleet(t, namespace, "orders", func(r *v1beta1.OutboxRelay) { r.Spec.Suspend = true })
 	config, err := clientcmd.LoadFromFile(path)
 	require.NoError(t, err)
 	config.Contexts["Ada's $1"] = config.Contexts[config.CurrentContext]

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -101,9 +101,9 @@ func blockedLines(f fleetStatus, width int) []string {
 }
 
 func deliveryLine(f fleetStatus) string {
-	orders := map[string]string{v1alpha1.OrderingKey: "in order by key", v1alpha1.OrderingTable: "the whole table in order"}
+	orders := map[string]string{v1beta1.OrderingKey: "in order by key", v1beta1.OrderingTable: "the whole table in order"}
 	line := f.Delivery + ", " + cmp.Or(orders[f.Ordering], "in any order")
-	if f.Delivery != v1alpha1.DeliveryExactlyOnce {
+	if f.Delivery != v1beta1.DeliveryExactlyOnce {
 		return line
 	}
 	return line + "; events in doubt: " + countFigure(f.EventsInDoubt, nil)
@@ -112,7 +112,7 @@ func deliveryLine(f fleetStatus) string {
 func relaysLine(f fleetStatus) string {
 	line := fmt.Sprintf("%d ready%s, %s desired; ", f.ReadyRelays, sparesNote(f.SpareRelays), desiredFigure(f.DesiredRelays))
 	policy := f.relay.Spec.Scaling.Effective()
-	if policy.Mode == v1alpha1.ScalingManual {
+	if policy.Mode == v1beta1.ScalingManual {
 		return line + "mode Manual"
 	}
 	line += fmt.Sprintf("mode Auto, %d to %d", policy.MinReplicas, policy.MaxReplicas)
@@ -124,13 +124,13 @@ func relaysLine(f fleetStatus) string {
 
 // ignoredReplicasLines explains why kubectl scale, which reports success, has had no effect.
 func ignoredReplicasLines(f fleetStatus, width int) []string {
-	if f.relay.Spec.Replicas == nil || f.relay.Spec.Scaling.Effective().Mode == v1alpha1.ScalingManual {
+	if f.relay.Spec.Replicas == nil || f.relay.Spec.Scaling.Effective().Mode == v1beta1.ScalingManual {
 		return nil
 	}
 	return wrapText("spec.replicas is ignored in mode Auto: remove it, or set scaling.mode to Manual", width-labelWidth, math.MaxInt)
 }
 
-func scalingLines(scaling *v1alpha1.ScalingStatus, now time.Time, width, height int) (decision, changes []string) {
+func scalingLines(scaling *v1beta1.ScalingStatus, now time.Time, width, height int) (decision, changes []string) {
 	if scaling == nil {
 		return nil, nil
 	}

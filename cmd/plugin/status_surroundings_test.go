@@ -18,7 +18,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
@@ -75,7 +75,7 @@ func TestStatusShowsTheNamespacesThatTheUserMaySee(t *testing.T) {
 	local, global := metav1.ObjectMeta{Namespace: mine, Name: mine}, metav1.ObjectMeta{Name: mine}
 	user := []rbacv1.Subject{{Kind: "User", Name: mine}}
 	for _, object := range []client.Object{
-		&rbacv1.Role{ObjectMeta: local, Rules: []rbacv1.PolicyRule{{APIGroups: []string{v1alpha1.GroupVersion.Group}, Resources: []string{"outboxrelays"}, Verbs: []string{"list"}}}},
+		&rbacv1.Role{ObjectMeta: local, Rules: []rbacv1.PolicyRule{{APIGroups: []string{v1beta1.GroupVersion.Group}, Resources: []string{"outboxrelays"}, Verbs: []string{"list"}}}},
 		&rbacv1.RoleBinding{ObjectMeta: local, Subjects: user, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: mine}},
 		&rbacv1.ClusterRole{ObjectMeta: global, Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"list"}}}},
 		&rbacv1.ClusterRoleBinding{ObjectMeta: global, Subjects: user, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: mine}},
@@ -110,7 +110,7 @@ func TestOlderAndMissingCRDs(t *testing.T) {
 		}, patience, glance)
 	}
 	crd := &apiextensionsv1.CustomResourceDefinition{}
-	require.NoError(t, plugintest.Admin.Get(ctx, client.ObjectKey{Name: "outboxrelays." + v1alpha1.GroupVersion.Group}, crd))
+	require.NoError(t, plugintest.Admin.Get(ctx, client.ObjectKey{Name: "outboxrelays." + v1beta1.GroupVersion.Group}, crd))
 	original := &apiextensionsv1.CustomResourceDefinition{ObjectMeta: metav1.ObjectMeta{Name: crd.Name}, Spec: *crd.Spec.DeepCopy()}
 	defer func() {
 		require.NoError(t, client.IgnoreNotFound(plugintest.Admin.Delete(ctx, crd)))

@@ -15,20 +15,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
-func makeBehind(relay *v1alpha1.OutboxRelay) {
+func makeBehind(relay *v1beta1.OutboxRelay) {
 	relay.Status.Backlog.OldestEligibleAgeSeconds, relay.Status.Backlog.Eligible = new(int64(125)), new(int64(10_000))
-	plugintest.SetCondition(relay, v1alpha1.ConditionBacklogWithinTarget, "False", "BacklogOverTarget", "the oldest row is too old")
+	plugintest.SetCondition(relay, v1beta1.ConditionBacklogWithinTarget, "False", "BacklogOverTarget", "the oldest row is too old")
 }
 
-func makeFailed(relay *v1alpha1.OutboxRelay) {
+func makeFailed(relay *v1beta1.OutboxRelay) {
 	relay.Status.Backlog.Failed = new(int64(1234))
-	plugintest.SetCondition(relay, v1alpha1.ConditionFailedEvents, "True", "EventsFailed", "rows are FAILED")
+	plugintest.SetCondition(relay, v1beta1.ConditionFailedEvents, "True", "EventsFailed", "rows are FAILED")
 }
 
 // squeezedLines drops the padding between columns.
@@ -44,7 +44,7 @@ func TestStatusListsWorstFirst(t *testing.T) {
 	plugintest.Fleet(t, namespace, "a", nil)
 	plugintest.Fleet(t, namespace, "b", makeFailed)
 	plugintest.Fleet(t, namespace, "c", makeBehind)
-	plugintest.Fleet(t, namespace, "d", func(r *v1alpha1.OutboxRelay) { r.Status = v1alpha1.OutboxRelayStatus{} })
+	plugintest.Fleet(t, namespace, "d", func(r *v1beta1.OutboxRelay) { r.Status = v1beta1.OutboxRelayStatus{} })
 
 	out, err := run(t, "status", "-n", namespace)
 	require.NoError(t, err)
@@ -83,13 +83,13 @@ func TestStatusWithoutFleets(t *testing.T) {
 
 func TestStatusOfOneFleet(t *testing.T) {
 	namespace := plugintest.Namespace(t)
-	plugintest.Fleet(t, namespace, "orders", func(r *v1alpha1.OutboxRelay) {
+	plugintest.Fleet(t, namespace, "orders", func(r *v1beta1.OutboxRelay) {
 		makeBehind(r)
 		makeFailed(r)
 		r.Spec.Scaling.MaxReplicas = 2
 		r.Status.Backlog.SampledAt = new(metav1.NewTime(time.Now().Add(-11 * time.Minute)))
 		r.Status.Scaling.Reason, r.Status.Scaling.Message, r.Status.Scaling.LimitedBy = "BacklogOverTarget", "5 relays are needed", "MaxReplicas"
-		r.Status.Scaling.Recent = []v1alpha1.ScaleChange{{Time: metav1.NewTime(time.Now().Add(-time.Hour)), From: 1, To: 2, Reason: "BacklogOverTarget"}}
+		r.Status.Scaling.Recent = []v1beta1.ScaleChange{{Time: metav1.NewTime(time.Now().Add(-time.Hour)), From: 1, To: 2, Reason: "BacklogOverTarget"}}
 	})
 	kubeconfig := plugintest.Kubeconfig(t, "admin", "system:masters")
 	out, _, err := runWith(t, kubeconfig, "status", "orders", "-n", namespace)
@@ -113,7 +113,7 @@ Next          More relays would help. Allow them with
 
 func TestStatusShowsSpares(t *testing.T) {
 	namespace := plugintest.Namespace(t)
-	plugintest.Fleet(t, namespace, "orders", func(r *v1alpha1.OutboxRelay) { r.Status.SpareReplicas = 1 })
+	plugintest.Fleet(t, namespace, "orders", func(r *v1beta1.OutboxRelay) { r.Status.SpareReplicas = 1 })
 	for want, args := range map[string][]string{
 		"2/2 (1 spare)  RelaysRunning":  {},
 		"2 ready (1 spare), 2 desired;": {"orders"},
@@ -127,14 +127,14 @@ func TestStatusShowsSpares(t *testing.T) {
 
 func TestStatusShowsBlockedEvents(t *testing.T) {
 	namespace := plugintest.Namespace(t)
-	blockedFor := func(seconds int64) func(*v1alpha1.OutboxRelay) {
-		return func(r *v1alpha1.OutboxRelay) {
+	blockedFor := func(seconds int64) func(*v1beta1.OutboxRelay) {
+		return func(r *v1beta1.OutboxRelay) {
 			r.Status.Backlog.Blocked, r.Status.Backlog.OldestUnsentAgeSeconds = new(int64(10_000)), &seconds
 		}
 	}
 	plugintest.Fleet(t, namespace, "brief", blockedFor(3))
 	plugintest.Fleet(t, namespace, "retried", blockedFor(600))
-	plugintest.Fleet(t, namespace, "halted", func(r *v1alpha1.OutboxRelay) {
+	plugintest.Fleet(t, namespace, "halted", func(r *v1beta1.OutboxRelay) {
 		makeFailed(r)
 		blockedFor(600)(r)
 		r.Status.Backlog.BlockedBy = []string{"7"}
@@ -163,9 +163,9 @@ func TestStatusShowsBlockedEvents(t *testing.T) {
 
 func TestStatusShowsEventsInDoubt(t *testing.T) {
 	namespace := plugintest.Namespace(t)
-	plugintest.Fleet(t, namespace, "orders", func(r *v1alpha1.OutboxRelay) {
-		r.Spec.Mapping.Preset, r.Spec.Delivery, r.Status.EventsInDoubt = v1alpha1.PresetQueue, v1alpha1.DeliveryExactlyOnce, new(int64(12345))
-		r.Spec.Ordering = v1alpha1.Ordering{}
+	plugintest.Fleet(t, namespace, "orders", func(r *v1beta1.OutboxRelay) {
+		r.Spec.Mapping.Preset, r.Spec.Delivery, r.Status.EventsInDoubt = v1beta1.PresetQueue, v1beta1.DeliveryExactlyOnce, new(int64(12345))
+		r.Spec.Ordering = v1beta1.Ordering{}
 	})
 	out, err := run(t, "status", "orders", "-n", namespace)
 	require.NoError(t, err)
@@ -177,18 +177,18 @@ func TestStatusShowsEventsInDoubt(t *testing.T) {
 
 func TestWorstFleetFitsOneScreen(t *testing.T) {
 	relay, long := plugintest.HealthyFleet(strings.Repeat("n", 63), strings.Repeat("f", 50)), strings.Repeat("word ", 200)
-	relay.Status.Scaling.Reason, relay.Status.Scaling.Message, relay.Status.Scaling.Recent = "Cooldown", long, make([]v1alpha1.ScaleChange, 10)
+	relay.Status.Scaling.Reason, relay.Status.Scaling.Message, relay.Status.Scaling.Recent = "Cooldown", long, make([]v1beta1.ScaleChange, 10)
 	for _, c := range conditions.Catalog {
 		plugintest.SetCondition(relay, c.Name, "False", c.Name+"Broken", long)
 	}
-	plugintest.SetCondition(relay, v1alpha1.ConditionStalled, "True", "ChildRejected", strings.Repeat("ü", 5000))
-	lines := fleetScreen(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0], time.Now(), 100, false)
+	plugintest.SetCondition(relay, v1beta1.ConditionStalled, "True", "ChildRejected", strings.Repeat("ü", 5000))
+	lines := fleetScreen(statusesOf([]*v1beta1.OutboxRelay{relay}, time.Now(), nil)[0], time.Now(), 100, false)
 	assert.Len(t, lines, 23)
 	for _, line := range lines {
 		assert.LessOrEqual(t, utf8.RuneCountInString(line), 100, line)
 	}
 	assert.Contains(t, strings.Join(lines, "\n"), "more, which -o yaml shows")
-	for _, line := range fleetScreen(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0], time.Now(), 80, false) {
+	for _, line := range fleetScreen(statusesOf([]*v1beta1.OutboxRelay{relay}, time.Now(), nil)[0], time.Now(), 80, false) {
 		assert.LessOrEqual(t, utf8.RuneCountInString(line), 80, line)
 	}
 }
@@ -198,11 +198,11 @@ func TestScreenKeepsBothEndsOfEveryMessage(t *testing.T) {
 		message := func(name string) string { return name + "-begins " + strings.Repeat("word ", words) + name + "-ends" }
 		relay := plugintest.HealthyFleet("shop", "orders")
 		makeFailed(relay)
-		relay.Status.Scaling.Reason, relay.Status.Scaling.Message, relay.Status.Scaling.Recent = "CatchingUp", message("size"), make([]v1alpha1.ScaleChange, 10)
-		plugintest.SetCondition(relay, v1alpha1.ConditionBacklogWithinTarget, "False", "CatchingUp", message("top"))
-		plugintest.SetCondition(relay, v1alpha1.ConditionFailedEvents, "True", "EventsFailed", message("also"))
+		relay.Status.Scaling.Reason, relay.Status.Scaling.Message, relay.Status.Scaling.Recent = "CatchingUp", message("size"), make([]v1beta1.ScaleChange, 10)
+		plugintest.SetCondition(relay, v1beta1.ConditionBacklogWithinTarget, "False", "CatchingUp", message("top"))
+		plugintest.SetCondition(relay, v1beta1.ConditionFailedEvents, "True", "EventsFailed", message("also"))
 		for _, width := range []int{minScreenWidth, 80, maxScreenWidth} {
-			screen := strings.Join(fleetScreen(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0], time.Now(), width, false), "\n")
+			screen := strings.Join(fleetScreen(statusesOf([]*v1beta1.OutboxRelay{relay}, time.Now(), nil)[0], time.Now(), width, false), "\n")
 			assert.Regexp(t, "(?s)top-begins.*top-ends.*size-begins.*size-ends.*also-begins.*also-ends.*relays.$", screen)
 			if words == 40 && width > minScreenWidth {
 				assert.NotContains(t, screen[:strings.Index(screen, "Also")], "…", "a message of the usual length is whole")
@@ -231,28 +231,28 @@ func TestTextIsShortenedAtAWordBoundary(t *testing.T) {
 }
 
 func TestFleetStates(t *testing.T) {
-	set := func(words ...string) func(*v1alpha1.OutboxRelay) {
-		return func(r *v1alpha1.OutboxRelay) {
+	set := func(words ...string) func(*v1beta1.OutboxRelay) {
+		return func(r *v1beta1.OutboxRelay) {
 			for i := 0; i < len(words); i += 3 {
 				plugintest.SetCondition(r, words[i], metav1.ConditionStatus(words[i+1]), words[i+2], "")
 			}
 		}
 	}
 	for name, c := range map[string]struct {
-		change func(*v1alpha1.OutboxRelay)
+		change func(*v1beta1.OutboxRelay)
 		state  fleet.State
 		next   string
 	}{
 		"failed":    {makeFailed, fleet.FailedEvents, "`kubectl relayfleet failed list orders -n shop`"},
-		"suspended": {func(r *v1alpha1.OutboxRelay) { r.Spec.Suspend = true }, fleet.Suspended, "`kubectl relayfleet resume orders -n shop`"},
-		"manual":    {func(r *v1alpha1.OutboxRelay) { makeBehind(r); r.Spec.Scaling.Mode = "Manual" }, fleet.Behind, "--replicas N"},
-		"table": {func(r *v1alpha1.OutboxRelay) {
+		"suspended": {func(r *v1beta1.OutboxRelay) { r.Spec.Suspend = true }, fleet.Suspended, "`kubectl relayfleet resume orders -n shop`"},
+		"manual":    {func(r *v1beta1.OutboxRelay) { makeBehind(r); r.Spec.Scaling.Mode = "Manual" }, fleet.Behind, "--replicas N"},
+		"table": {func(r *v1beta1.OutboxRelay) {
 			makeBehind(r)
 			r.Spec.Scaling.Mode, r.Spec.Ordering.Mode = "Manual", "Table"
 		}, fleet.Behind, "Raise batchSize"},
 		"halted":      {set("Publishing", "False", "EventsFailed", "FailedEvents", "True", "EventsFailed"), fleet.Outage, "relayfleet discard"},
-		"outdated":    {func(r *v1alpha1.OutboxRelay) { r.Status.Backlog.SampledAt.Time = time.Now().Add(-time.Hour) }, fleet.Unknown, "operator runs"},
-		"unseen":      {func(r *v1alpha1.OutboxRelay) { r.Generation = 2 }, fleet.Updating, "operator runs"},
+		"outdated":    {func(r *v1beta1.OutboxRelay) { r.Status.Backlog.SampledAt.Time = time.Now().Add(-time.Hour) }, fleet.Unknown, "operator runs"},
+		"unseen":      {func(r *v1beta1.OutboxRelay) { r.Generation = 2 }, fleet.Updating, "operator runs"},
 		"unsampled":   {set("BacklogKnown", "Unknown", "WaitingForRelays"), fleet.Unknown, "Wait"},
 		"rollout":     {set("Ready", "False", "RolloutInProgress", "Reconciling", "True", "RolloutInProgress"), fleet.Updating, "newest pods"},
 		"draining":    {set("BacklogWithinTarget", "False", "CatchingUp"), fleet.Behind, "needs no more relays"},
@@ -277,11 +277,11 @@ func TestFleetStates(t *testing.T) {
 func TestStatusKeepsEscapeSequencesOffTheTerminal(t *testing.T) {
 	const hostile = "a\x1b[2J\u009b31m\u202e\r\x07\x7f\u2066\U000e0041z"
 	namespace := plugintest.Namespace(t)
-	plugintest.Fleet(t, namespace, "orders", func(r *v1alpha1.OutboxRelay) {
-		plugintest.SetCondition(r, v1alpha1.ConditionBrokerReachable, "False", "BrokerFailed", hostile)
-		plugintest.SetCondition(r, v1alpha1.ConditionLeaseSafe, "False", "LeaseTooShort", hostile)
+	plugintest.Fleet(t, namespace, "orders", func(r *v1beta1.OutboxRelay) {
+		plugintest.SetCondition(r, v1beta1.ConditionBrokerReachable, "False", "BrokerFailed", hostile)
+		plugintest.SetCondition(r, v1beta1.ConditionLeaseSafe, "False", "LeaseTooShort", hostile)
 		r.Status.Scaling.Reason, r.Status.Scaling.Message, r.Status.Scaling.LimitedBy = hostile, hostile, hostile
-		r.Status.Scaling.Recent = []v1alpha1.ScaleChange{{Time: metav1.Now(), Reason: hostile}}
+		r.Status.Scaling.Recent = []v1beta1.ScaleChange{{Time: metav1.Now(), Reason: hostile}}
 	})
 	for _, format := range []string{"text", "json", "yaml"} {
 		out, err := run(t, "status", "orders", "-n", namespace, "-o", format)

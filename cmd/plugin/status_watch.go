@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -23,7 +23,7 @@ type statusWatch struct {
 	redraws bool
 	// relays has the latest snapshot of each namespace, and lost the namespaces whose watch is
 	// interrupted.
-	relays map[string][]*v1alpha1.OutboxRelay
+	relays map[string][]*v1beta1.OutboxRelay
 	lost   map[string]bool
 	// shown has a fingerprint of what the user has seen of each fleet. It is nil before the first
 	// output.
@@ -39,7 +39,7 @@ func (v *statusView) watch(ctx context.Context, cluster *fleet.Cluster) error {
 	isForPeople := v.format == "text" || v.format == "wide"
 	w := &statusWatch{
 		statusView: v, redraws: isTerminal && isForPeople && os.Getenv("TERM") != "dumb",
-		relays: map[string][]*v1alpha1.OutboxRelay{}, lost: map[string]bool{}, table: v.newTable(),
+		relays: map[string][]*v1beta1.OutboxRelay{}, lost: map[string]bool{}, table: v.newTable(),
 	}
 	snapshots := cluster.WatchFleets(ctx, v.scope.Namespaces, v.name)
 	absent := fleet.FollowOperators(ctx, func() *fleet.Cluster { return cluster }, v.scope)
@@ -67,7 +67,7 @@ func (v *statusView) watch(ctx context.Context, cluster *fleet.Cluster) error {
 	}
 }
 
-func (w *statusWatch) take(snapshot fleet.Snapshot[*v1alpha1.OutboxRelay]) error {
+func (w *statusWatch) take(snapshot fleet.Snapshot[*v1beta1.OutboxRelay]) error {
 	switch namespace := snapshot.Namespace; {
 	case fleet.IsPermanent(snapshot.Err):
 		return snapshot.Err

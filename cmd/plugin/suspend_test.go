@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
@@ -58,7 +58,7 @@ func TestSuspendWithoutAnOperatorSaysHowToStopTheRelays(t *testing.T) {
 func TestSuspendWithFewRights(t *testing.T) {
 	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", nil)
 	name := metav1.ObjectMeta{Namespace: relay.Namespace, Name: relay.Namespace}
-	role := &rbacv1.Role{ObjectMeta: name, Rules: []rbacv1.PolicyRule{{APIGroups: []string{v1alpha1.GroupVersion.Group}, Resources: []string{"outboxrelays"}, Verbs: []string{"patch"}}}}
+	role := &rbacv1.Role{ObjectMeta: name, Rules: []rbacv1.PolicyRule{{APIGroups: []string{v1beta1.GroupVersion.Group}, Resources: []string{"outboxrelays"}, Verbs: []string{"patch"}}}}
 	require.NoError(t, plugintest.Admin.Create(t.Context(), role))
 	require.NoError(t, plugintest.Admin.Create(t.Context(), &rbacv1.RoleBinding{
 		ObjectMeta: name, Subjects: []rbacv1.Subject{{Kind: "User", Name: name.Name}}, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: name.Name},
@@ -81,7 +81,7 @@ func TestSuspendWithFewRights(t *testing.T) {
 
 	require.NoError(t, plugintest.Admin.Get(t.Context(), client.ObjectKeyFromObject(relay), relay))
 	relay.Status.ObservedGeneration, relay.Status.Replicas = relay.Generation, new(int32(0))
-	plugintest.SetCondition(relay, v1alpha1.ConditionAvailable, "True", "Suspended", "the fleet is scaled to zero")
+	plugintest.SetCondition(relay, v1beta1.ConditionAvailable, "True", "Suspended", "the fleet is scaled to zero")
 	require.NoError(t, plugintest.Admin.Status().Update(t.Context(), relay))
 	await("its relays have stopped")
 }

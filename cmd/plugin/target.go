@@ -11,18 +11,18 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
 // fleetType matches kubectl's words for an OutboxRelay: singular, plural or short, and optionally
 // with a version and the group.
 var fleetType = regexp.MustCompile(`(?i)^(outboxrelays?|obr)((\.v1(alpha|beta)1)?\.` +
-	regexp.QuoteMeta(v1alpha1.GroupVersion.Group) + `)?$`)
+	regexp.QuoteMeta(v1beta1.GroupVersion.Group) + `)?$`)
 
 // resourceName is a fleet's name as `kubectl get -o name` prints it.
 func resourceName(name string) string {
-	return "outboxrelay." + v1alpha1.GroupVersion.Group + "/" + name
+	return "outboxrelay." + v1beta1.GroupVersion.Group + "/" + name
 }
 
 // parseFleetName parses NAME, NAMESPACE/NAME or TYPE/NAME. An ambiguous prefix, as in obr/orders,

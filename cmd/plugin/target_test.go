@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
@@ -17,16 +17,16 @@ import (
 func labelledFleets(t *testing.T) (shop, depot string) {
 	t.Helper()
 	shop, depot = plugintest.Namespace(t), plugintest.Namespace(t)
-	label := func(r *v1alpha1.OutboxRelay) { r.Labels = map[string]string{"team": shop} }
+	label := func(r *v1beta1.OutboxRelay) { r.Labels = map[string]string{"team": shop} }
 	plugintest.Fleet(t, shop, "orders", label)
 	plugintest.Fleet(t, shop, "mails", nil)
 	plugintest.Fleet(t, depot, "stock", label)
 	return shop, depot
 }
 
-func storedFleet(t *testing.T, namespace, name string) *v1alpha1.OutboxRelay {
+func storedFleet(t *testing.T, namespace, name string) *v1beta1.OutboxRelay {
 	t.Helper()
-	relay := &v1alpha1.OutboxRelay{}
+	relay := &v1beta1.OutboxRelay{}
 	require.NoError(t, plugintest.Admin.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: name}, relay))
 	return relay
 }

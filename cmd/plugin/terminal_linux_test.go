@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
@@ -95,7 +95,7 @@ func TestReplayAsksOnATerminal(t *testing.T) {
 
 	c, keyboard = ask()
 	fmt.Fprintln(keyboard, "y")
-	o.report(true, "Replayed", v1alpha1.OutboxReplayStatus{Replayed: new(int64(3))})
+	o.report(true, "Replayed", v1beta1.OutboxReplayStatus{Replayed: new(int64(3))})
 	require.NoError(t, c.wait())
 	c.expect("Queued for publication again: 3")
 }

@@ -195,7 +195,7 @@ func TestArgoMessageListsUnhealthyConditions(t *testing.T) {
 
 // A new kind of condition needs a polarity here, and health.lua must know it.
 func TestEveryConditionHasAPolarity(t *testing.T) {
-	const file = "../../api/v1alpha1/conditions.go"
+	const file = "../../api/v1beta1/conditions.go"
 	parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
 	require.NoError(t, err)
 	ofRelays := parsed.Decls[0].(*ast.GenDecl) // Those of an OutboxRelay come first.

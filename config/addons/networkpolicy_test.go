@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -43,7 +43,7 @@ func TestOperatorNetworkPolicyMatchesLabelsAndPorts(t *testing.T) {
 	}
 	require.Equal(t, ports["metrics"], policy.Spec.Ingress[0].Ports[0].Port.IntVal)
 
-	relays := resources.Deployment(&v1alpha1.OutboxRelay{}, resources.Fleet{})
+	relays := resources.Deployment(&v1beta1.OutboxRelay{}, resources.Fleet{})
 	reports := policy.Spec.Egress[len(policy.Spec.Egress)-1]
 	require.True(t, selects(t, reports.To[0].PodSelector, relays.Spec.Template.Labels))
 	require.False(t, selects(t, reports.To[0].PodSelector, manager.Spec.Template.Labels))

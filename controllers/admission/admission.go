@@ -12,7 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -71,7 +71,7 @@ func (d document) check(ctx context.Context, kinds []kind) (valid []string, err 
 // must say so, because a typo in one of them must not skip the check.
 func isOfAnotherKind(content map[string]any) bool {
 	object := unstructured.Unstructured{Object: content}
-	hasOtherGroup := object.GetAPIVersion() != "" && !strings.HasPrefix(object.GetAPIVersion(), v1alpha1.SchemeGroupVersion.Group)
+	hasOtherGroup := object.GetAPIVersion() != "" && !strings.HasPrefix(object.GetAPIVersion(), v1beta1.SchemeGroupVersion.Group)
 	hasOtherKind := object.GetKind() != "" && object.GetKind() != "OutboxRelay" && object.GetKind() != "OutboxReplay"
 	return hasOtherGroup && hasOtherKind
 }
@@ -83,16 +83,14 @@ func (d document) describe(object *unstructured.Unstructured) string {
 	return object.GetKind() + " " + strings.TrimPrefix(object.GetNamespace()+"/"+object.GetName(), "/")
 }
 
-// checkObject returns the problems of one object. If its apiVersion is unknown, it is checked
-// against the newest version.
+// checkObject returns the problems of one object. After a wrong apiVersion, it checks the rest as if
+// that were corrected.
 func checkObject(ctx context.Context, kinds []kind, object *unstructured.Unstructured) (problems []string) {
-	apiVersion := object.GetAPIVersion()
-	if !slices.ContainsFunc(kinds, func(k kind) bool { return k.apiVersion == apiVersion }) {
-		apiVersion = kinds[0].apiVersion
-		problems = append(problems, "apiVersion: write "+apiVersion)
+	if err := settings.CheckAPIVersion(object.GetAPIVersion(), object.GetKind()); err != nil {
+		problems = append(problems, err.Error())
 	}
 	for _, k := range kinds {
-		if k.name == object.GetKind() && k.apiVersion == apiVersion {
+		if k.name == object.GetKind() {
 			return append(problems, k.check(ctx, object)...)
 		}
 	}

@@ -62,12 +62,18 @@ func TestAllProblemsAreNamedAtOnce(t *testing.T) {
 	require.Equal(t, `OutboxRelay shop/bad: unknown field "spec.retry.maxAtempts"`, lines[4])
 }
 
-func TestSettingsAreCheckedWithThePresetOfTheVersion(t *testing.T) {
+func TestSettingsAreCheckedWithTheirPreset(t *testing.T) {
 	const exactlyOnce = "  delivery: ExactlyOnce\n"
 	_, err := Check(t.Context(), []byte(fleet+exactlyOnce))
 	require.NoError(t, err)
-	_, err = Check(t.Context(), []byte(changed("v1beta1", "v1alpha1")+exactlyOnce+"  batchSize: 10001\n  ordering: {mode: None}\n"))
+	_, err = Check(t.Context(), []byte(fleet+exactlyOnce+"  batchSize: 10001\n  mapping: {preset: Lab}\n  ordering: {mode: None}\n"))
 	require.Regexp(t, `^OutboxRelay orders: spec.batchSize: .*\nOutboxRelay orders: spec.delivery: ExactlyOnce needs claims by shard.*$`, err)
+}
+
+func TestOwnerOfAnUnservedManifestIsToldWhatToWrite(t *testing.T) {
+	_, err := Check(t.Context(), []byte(changed("v1beta1", "v1alpha1")))
+	require.Regexp(t, `^OutboxRelay orders: apiVersion: write outbox.relayfleet.io/v1beta1 .*`+
+		`mapping: {preset: Relayfleet}, kafka: {compression: LZ4}, destination: {protect: false}$`, err)
 }
 
 func TestMistakesAreNamedWithoutValues(t *testing.T) {
@@ -96,15 +102,12 @@ func TestMistakesAreNamedWithoutValues(t *testing.T) {
 	}
 }
 
-func TestTableOrderNeedsClaimsByShardInBothVersions(t *testing.T) {
-	alpha, beta := changed("v1beta1", "v1alpha1"), fleet
+func TestTableOrderNeedsClaimsByShard(t *testing.T) {
 	for file, isByShard := range map[string]bool{
-		alpha:                                    false,
-		beta:                                     true,
-		alpha + "  mapping: {preset: Queue}\n":   true,
-		beta + "  mapping: {preset: Debezium}\n": false,
-		beta + "  mapping: {preset: Debezium, columns: {status: ''}}\n": true,
-		beta + "  mapping: {columns: {key: ''}}\n":                      true,
+		fleet: true,
+		fleet + "  mapping: {preset: Debezium}\n":                        false,
+		fleet + "  mapping: {preset: Debezium, columns: {status: ''}}\n": true,
+		fleet + "  mapping: {columns: {key: ''}}\n":                      true,
 	} {
 		_, err := Check(t.Context(), []byte(file+"  ordering: {mode: Table, onFailed: Skip}\n"))
 		if isByShard {

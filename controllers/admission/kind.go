@@ -31,29 +31,32 @@ import (
 	"github.com/relayfleet/relayfleet/config/install/crd"
 )
 
-// kind is one compiled version of a CRD.
+// kind is the compiled schema of a CRD.
 type kind struct {
-	name, apiVersion string
-	structure        *schema.Structural
-	values           validation.SchemaValidator
+	name      string
+	structure *schema.Structural
+	values    validation.SchemaValidator
 	// rules returns the validator of the CEL rules. They are compiled on first use, because that takes
 	// most of the time of a check.
 	rules func() *cel.Validator
 }
 
-// loadKinds compiles the embedded CRDs once, and returns their versions, newest first.
+// loadKinds compiles the embedded CRDs once.
 var loadKinds = sync.OnceValues(func() (kinds []kind, err error) {
 	for _, text := range []string{crd.OutboxRelays, crd.OutboxReplays} {
 		var definition apiextensionsv1.CustomResourceDefinition
 		if err := yaml.Unmarshal([]byte(text), &definition); err != nil {
 			return nil, fmt.Errorf("read the embedded CRD: %w", err)
 		}
-		for _, version := range slices.Backward(definition.Spec.Versions) {
+		for _, version := range definition.Spec.Versions {
+			if !version.Served {
+				continue
+			}
 			k, err := compile(version.Schema.OpenAPIV3Schema)
 			if err != nil {
 				return nil, fmt.Errorf("compile the embedded CRD: %w", err)
 			}
-			k.name, k.apiVersion = definition.Spec.Names.Kind, definition.Spec.Group+"/"+version.Name
+			k.name = definition.Spec.Names.Kind
 			kinds = append(kinds, k)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -17,7 +17,7 @@ import (
 func checkSettings(object *unstructured.Unstructured, known []string) (problems []string) {
 	spec, hasSpec := object.Object["spec"].(map[string]any)
 	delete(spec, "pod") // It holds no settings, and a quantity with a long exponent takes minutes to parse.
-	var relay v1alpha1.OutboxRelay
+	var relay v1beta1.OutboxRelay
 	if !hasSpec || runtime.DefaultUnstructuredConverter.FromUnstructured(spec, &relay.Spec) != nil {
 		return nil // Validation against the CRD has already reported this.
 	}

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -163,7 +163,7 @@ type target struct {
 // due returns the fleets to poll and drops deleted ones. A fleet's second poll comes after a random
 // part of the interval, or a new leader would poll all fleets in lockstep.
 func (p *Poller) due(ctx context.Context, now time.Time) ([]target, error) {
-	var relays v1alpha1.OutboxRelayList
+	var relays v1beta1.OutboxRelayList
 	if err := p.client.List(ctx, &relays, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list resources: %w", err)
 	}

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -26,7 +26,7 @@ import (
 // fakeCluster fakes both the cache (List only) and the relays (Reader).
 type fakeCluster struct {
 	client.Reader
-	relays []v1alpha1.OutboxRelay
+	relays []v1beta1.OutboxRelay
 	pods   map[types.UID][]corev1.Pod
 	// respond is keyed by relay address.
 	respond map[string]func(context.Context) (report.Report, error)
@@ -34,7 +34,7 @@ type fakeCluster struct {
 
 func (c *fakeCluster) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
 	switch list := list.(type) {
-	case *v1alpha1.OutboxRelayList:
+	case *v1beta1.OutboxRelayList:
 		list.Items = c.relays
 	case *corev1.PodList:
 		var o client.ListOptions
@@ -65,7 +65,7 @@ func newFakeCluster() *fakeCluster {
 // fleet adds an OutboxRelay. Each of its relays responds by calling do with a healthy report.
 func (c *fakeCluster) fleet(namespace, name string, size int, do func(context.Context, report.Report) (report.Report, error)) types.UID {
 	uid := types.UID(namespace + "-" + name)
-	c.relays = append(c.relays, v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, UID: uid}})
+	c.relays = append(c.relays, v1beta1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, UID: uid}})
 	for i := range size {
 		pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 			Namespace: namespace, Name: fmt.Sprintf("%s-%d", name, i), UID: types.UID(fmt.Sprintf("%s-%03d", uid, i)),

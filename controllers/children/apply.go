@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -188,7 +188,7 @@ func editVersion(object client.Object) string {
 	switch object.(type) {
 	case *appsv1.Deployment, *policyv1.PodDisruptionBudget, *batchv1.Job:
 		ours := maps.Clone(object.GetAnnotations())
-		maps.DeleteFunc(ours, func(name, _ string) bool { return !strings.HasPrefix(name, v1alpha1.GroupVersion.Group+"/") })
+		maps.DeleteFunc(ours, func(name, _ string) bool { return !strings.HasPrefix(name, v1beta1.GroupVersion.Group+"/") })
 		return fmt.Sprint(object.GetGeneration(), object.GetLabels(), ours)
 	}
 	return object.GetResourceVersion()

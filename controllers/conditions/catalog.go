@@ -7,7 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
@@ -19,7 +19,7 @@ import (
 //	go test ./controllers/conditions -run TestConditionsPageIsCurrent -rewrite
 var Catalog = []Condition{
 	{
-		Name: v1alpha1.ConditionReady, Healthy: "True",
+		Name: v1beta1.ConditionReady, Healthy: "True",
 		Summary: "Ready is True when the resource is configured, its credentials work and a relay is running. " +
 			"Once the relays have started, it stays True during a backlog or an outage of the database or the broker. " +
 			"When it is False, its reason may also come from Stalled, Reconciling, " +
@@ -44,7 +44,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionStalled, Present: "only when True",
+		Name: v1beta1.ConditionStalled, Present: "only when True",
 		Summary: "The resource needs a fix from you, and recovers on its own once you have made it. " +
 			"Running relays go on, unless the problem stops them too, as a missing table does.\n\n" +
 			"A problem that waiting will not solve, such as a missing Secret, " +
@@ -109,7 +109,7 @@ var Catalog = []Condition{
 		}, reasonsThatNeedAUser()...),
 	},
 	{
-		Name: v1alpha1.ConditionReconciling, Present: "only when True, never with Stalled",
+		Name: v1beta1.ConditionReconciling, Present: "only when True, never with Stalled",
 		Summary: "The operator is applying a change. The reason may also come from Provisioned.",
 		Reasons: []Reason{
 			{
@@ -142,7 +142,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionAvailable, Healthy: "True",
+		Name: v1beta1.ConditionAvailable, Healthy: "True",
 		Summary: "Available is True when a relay is ready to publish.",
 		Reasons: []Reason{
 			{ReasonRelaysRunning, "True", "At least one relay is ready.", ""},
@@ -170,7 +170,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionProvisioned, Healthy: "True", Present: "with `spec.provision`",
+		Name: v1beta1.ConditionProvisioned, Healthy: "True", Present: "with `spec.provision`",
 		Summary: "This is the result of the Job `NAME-provision`, which [creates the table and the topic](../guides/provision.md). " +
 			"No new relay starts until the Job has succeeded, but existing ones keep running. " +
 			"If it fails, the operator runs it again within two minutes. " +
@@ -212,7 +212,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionDatabaseReachable, Healthy: "True", Events: true,
+		Name: v1beta1.ConditionDatabaseReachable, Healthy: "True", Events: true,
 		Summary: "This condition turns False as soon as any relay reports a database problem. " +
 			"If only some relays are affected, the message says so.",
 		Reasons: append([]Reason{
@@ -229,7 +229,7 @@ var Catalog = []Condition{
 		}, reasonsOf(append(problem.Database.Rows(), problem.Unknown))...),
 	},
 	{
-		Name: v1alpha1.ConditionSchemaValid, Healthy: "True", Events: true,
+		Name: v1beta1.ConditionSchemaValid, Healthy: "True", Events: true,
 		Summary: "This is the result of the schema check. Even when it is True, the message may list [warnings](findings.md#warnings).",
 		Reasons: append([]Reason{
 			{
@@ -262,7 +262,7 @@ var Catalog = []Condition{
 		}, reasonsOf(append(problem.Schema.Rows(), problem.Unknown))...),
 	},
 	{
-		Name: v1alpha1.ConditionTableOwned, Healthy: "True", Events: true,
+		Name: v1beta1.ConditionTableOwned, Healthy: "True", Events: true,
 		Summary: "Only one fleet at a time can work on a table and its partitions, " +
 			"since two would split the events between their destinations. " +
 			"Ownership is decided in the database, so it holds across namespaces and clusters.\n\n" +
@@ -300,7 +300,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionBrokerReachable, Healthy: "True", Events: true,
+		Name: v1beta1.ConditionBrokerReachable, Healthy: "True", Events: true,
 		Summary: "This condition turns False as soon as any relay reports a problem with the broker or the topic.\n\n" +
 			"If some rows have a wrong topic while other topics are working, it stays True with a warning. " +
 			"Other topics count as working if the fleet has published an event in the last minute, " +
@@ -324,7 +324,7 @@ var Catalog = []Condition{
 		}, reasonsOf(append(problem.Broker.Rows(), problem.Unknown))...),
 	},
 	{
-		Name: v1alpha1.ConditionSchemaRegistryReachable, Healthy: "True", Events: true, Present: "with `spec.schemaRegistry`",
+		Name: v1beta1.ConditionSchemaRegistryReachable, Healthy: "True", Events: true, Present: "with `spec.schemaRegistry`",
 		Summary: "This condition turns False as soon as any relay cannot read a schema. " +
 			"Running relays keep publishing events whose [schema is cached](../guides/schema-registry.md#outages). " +
 			"Other events wait, and new relays do not become ready.",
@@ -341,7 +341,7 @@ var Catalog = []Condition{
 		}, reasonsOf(append(problem.Registry.Rows(), problem.Unknown))...),
 	},
 	{
-		Name: v1alpha1.ConditionPublishing, Healthy: "True", Events: true,
+		Name: v1beta1.ConditionPublishing, Healthy: "True", Events: true,
 		Summary: "Each relay probes the table every 10 s, independently of its claims, " +
 			"so this condition turns False within a minute when publishing stops. " +
 			"If a dependency is the cause, the reason comes from DatabaseReachable, " +
@@ -379,7 +379,7 @@ var Catalog = []Condition{
 		}, reasonsOf(problem.Publishing.Rows())...),
 	},
 	{
-		Name: v1alpha1.ConditionBacklogKnown, Healthy: "True", Events: true,
+		Name: v1beta1.ConditionBacklogKnown, Healthy: "True", Events: true,
 		Summary: "While this condition is not True, the fleet keeps its size. " +
 			"`status.backlog` then shows the last sample, so the real ages may be higher.",
 		Reasons: []Reason{
@@ -401,7 +401,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionBacklogWithinTarget, Healthy: "True", Events: true,
+		Name: v1beta1.ConditionBacklogWithinTarget, Healthy: "True", Events: true,
 		Summary: "After turning False, this condition recovers when the backlog age has fallen to half of the target. " +
 			"The age ignores events that are blocked by an earlier one.",
 		Reasons: []Reason{
@@ -427,7 +427,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionBacklogOverLimit, Healthy: "False", Events: true, Present: "if `spec.backlog` sets a limit",
+		Name: v1beta1.ConditionBacklogOverLimit, Healthy: "False", Events: true, Present: "if `spec.backlog` sets a limit",
 		Summary: "After turning True, this condition recovers when the backlog has fallen to 90% of the limit.",
 		Reasons: []Reason{
 			{ReasonWithinLimits, "False", "The backlog is within `spec.backlog`.", ""},
@@ -451,7 +451,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionFailedEvents, Healthy: "False", Events: true,
+		Name: v1beta1.ConditionFailedEvents, Healthy: "False", Events: true,
 		Summary: "A FAILED event stays in the table until you replay or discard it.",
 		Reasons: []Reason{
 			{ReasonNoFailedEvents, "False", "No row is FAILED.", ""},
@@ -470,7 +470,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionScalingActive, Healthy: "True",
+		Name: v1beta1.ConditionScalingActive, Healthy: "True",
 		Summary: "This condition shows whether the fleet can change its size. " +
 			"`status.scaling.reason` explains [each decision](../guides/scaling.md#reasons).",
 		Reasons: []Reason{
@@ -510,7 +510,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name:    v1alpha1.ConditionScalingLimited,
+		Name:    v1beta1.ConditionScalingLimited,
 		Summary: "This condition shows whether a limit overrides the recommended size. Both True and False are normal.",
 		Reasons: []Reason{
 			{ReasonWithinLimits, "False", "No limit applies.", ""},
@@ -544,7 +544,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionLeaseSafe, Healthy: "True", Events: true,
+		Name: v1beta1.ConditionLeaseSafe, Healthy: "True", Events: true,
 		Summary: "This condition shows whether a slow batch can finish within the [lease](../concepts.md#lease). " +
 			"A lease that is too short causes duplicates, but never loses an event. " +
 			"The condition compares it with `status.lease.shortestSafeSeconds`, " +
@@ -561,7 +561,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionKeyOrderKept, Healthy: "True", Events: true, Present: "unless `ordering.mode` is None",
+		Name: v1beta1.ConditionKeyOrderKept, Healthy: "True", Events: true, Present: "unless `ordering.mode` is None",
 		Summary: "This condition shows whether consumers can rely on receiving each key's events in order.",
 		Reasons: []Reason{
 			{ReasonPartitionsUnchanged, "True", "No partition was added to the topic in the last hour.", ""},
@@ -585,7 +585,7 @@ var Catalog = []Condition{
 		},
 	},
 	{
-		Name: v1alpha1.ConditionNotificationsHeard, Healthy: "True", Events: true, Present: "with `wakeUp.mode: Notify`",
+		Name: v1beta1.ConditionNotificationsHeard, Healthy: "True", Events: true, Present: "with `wakeUp.mode: Notify`",
 		Summary: "This condition affects only latency, because relays fall back to polling when notifications do not arrive.",
 		Reasons: append([]Reason{
 			{ReasonHeard, "True", "The relays are notified of new rows.", ""},
@@ -593,7 +593,7 @@ var Catalog = []Condition{
 		}, reasonsOf(problem.Notifications.Rows())...),
 	},
 	{
-		Name: v1alpha1.ConditionSpansExported, Healthy: "True", Events: true, Present: "with `spec.tracing.collector`",
+		Name: v1beta1.ConditionSpansExported, Healthy: "True", Events: true, Present: "with `spec.tracing.collector`",
 		Summary: "This condition affects only traces, and events are published even while the collector is down. " +
 			"It reflects each relay's last export, so it changes only when events carry a sampled trace context.",
 		Reasons: append([]Reason{
@@ -684,11 +684,11 @@ func reasonsOf(rows []problem.Row) (reasons []Reason) {
 
 // conditionOf names the condition that shows the problems of a dependency.
 var conditionOf = map[problem.Dependency]string{
-	problem.Database:  v1alpha1.ConditionDatabaseReachable,
-	problem.Schema:    v1alpha1.ConditionSchemaValid,
-	problem.Ownership: v1alpha1.ConditionTableOwned,
-	problem.Broker:    v1alpha1.ConditionBrokerReachable,
-	problem.Registry:  v1alpha1.ConditionSchemaRegistryReachable,
+	problem.Database:  v1beta1.ConditionDatabaseReachable,
+	problem.Schema:    v1beta1.ConditionSchemaValid,
+	problem.Ownership: v1beta1.ConditionTableOwned,
+	problem.Broker:    v1beta1.ConditionBrokerReachable,
+	problem.Registry:  v1beta1.ConditionSchemaRegistryReachable,
 }
 
 // reasonsThatNeedAUser lists the problems that only a user can fix. They set the condition Stalled

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -90,19 +90,19 @@ func TestEveryCodeHasARemedyAndAdvice(t *testing.T) {
 	t.Parallel()
 	covered := []problem.Code{problem.OK, problem.Unchecked}
 	for condition, dependency := range map[string]problem.Dependency{
-		v1alpha1.ConditionDatabaseReachable: problem.Database, v1alpha1.ConditionSchemaValid: problem.Schema,
-		v1alpha1.ConditionTableOwned: problem.Ownership, v1alpha1.ConditionBrokerReachable: problem.Broker,
-		v1alpha1.ConditionSchemaRegistryReachable: problem.Registry,
+		v1beta1.ConditionDatabaseReachable: problem.Database, v1beta1.ConditionSchemaValid: problem.Schema,
+		v1beta1.ConditionTableOwned: problem.Ownership, v1beta1.ConditionBrokerReachable: problem.Broker,
+		v1beta1.ConditionSchemaRegistryReachable: problem.Registry,
 	} {
 		for _, row := range dependency.Rows() {
 			covered = append(covered, row.Code)
 			shownIn := condition
 			if row.Code == problem.RelaysOfBefore { // The fleet owns the table meanwhile.
-				shownIn = v1alpha1.ConditionReconciling
+				shownIn = v1beta1.ConditionReconciling
 			}
 			require.Contains(t, reasonsOf(shownIn), row.Reason)
 			require.NotEmpty(t, conditions.Action(shownIn, row.Reason), row.Reason)
-			require.Equal(t, row.Recovery == problem.NeedsUser, slices.Contains(reasonsOf(v1alpha1.ConditionStalled), row.Reason), row.Reason)
+			require.Equal(t, row.Recovery == problem.NeedsUser, slices.Contains(reasonsOf(v1beta1.ConditionStalled), row.Reason), row.Reason)
 		}
 	}
 	for _, row := range problem.Replay.Rows() {
@@ -119,7 +119,7 @@ func TestCatalogHasEveryLimit(t *testing.T) {
 	for _, limit := range declared.Constants[scaling.Limit](t, "../scaling") {
 		want = append(want, string(limit))
 	}
-	require.ElementsMatch(t, want, reasonsOf(v1alpha1.ConditionScalingLimited))
+	require.ElementsMatch(t, want, reasonsOf(v1beta1.ConditionScalingLimited))
 }
 
 func TestScalingGuideListsEveryReason(t *testing.T) {

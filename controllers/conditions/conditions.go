@@ -7,7 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // Condition describes a condition type of OutboxRelay. Its texts are Markdown, with links relative
@@ -39,7 +39,7 @@ func IsUnhealthy(c *metav1.Condition) bool {
 	if c == nil || c.Status == metav1.ConditionUnknown {
 		return false
 	}
-	if c.Type == v1alpha1.ConditionStalled || c.Type == v1alpha1.ConditionReconciling {
+	if c.Type == v1beta1.ConditionStalled || c.Type == v1beta1.ConditionReconciling {
 		return c.Status == metav1.ConditionTrue
 	}
 	return slices.ContainsFunc(Catalog, func(known Condition) bool {

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -50,21 +50,21 @@ func (s State) rank() int {
 // stateOf maps an unhealthy condition to the fleet's state. A condition that is not listed results
 // in Warning.
 var stateOf = map[string]State{
-	v1alpha1.ConditionStalled:                 Stalled,
-	v1alpha1.ConditionReady:                   NotReady,
-	v1alpha1.ConditionAvailable:               NotReady,
-	v1alpha1.ConditionDatabaseReachable:       Outage,
-	v1alpha1.ConditionSchemaValid:             Outage,
-	v1alpha1.ConditionTableOwned:              Outage,
-	v1alpha1.ConditionBrokerReachable:         Outage,
-	v1alpha1.ConditionSchemaRegistryReachable: Outage,
-	v1alpha1.ConditionPublishing:              Outage,
-	v1alpha1.ConditionBacklogKnown:            Unknown,
-	v1alpha1.ConditionBacklogWithinTarget:     Behind,
-	v1alpha1.ConditionBacklogOverLimit:        Behind,
-	v1alpha1.ConditionFailedEvents:            FailedEvents,
-	v1alpha1.ConditionReconciling:             Updating,
-	v1alpha1.ConditionProvisioned:             Updating,
+	v1beta1.ConditionStalled:                 Stalled,
+	v1beta1.ConditionReady:                   NotReady,
+	v1beta1.ConditionAvailable:               NotReady,
+	v1beta1.ConditionDatabaseReachable:       Outage,
+	v1beta1.ConditionSchemaValid:             Outage,
+	v1beta1.ConditionTableOwned:              Outage,
+	v1beta1.ConditionBrokerReachable:         Outage,
+	v1beta1.ConditionSchemaRegistryReachable: Outage,
+	v1beta1.ConditionPublishing:              Outage,
+	v1beta1.ConditionBacklogKnown:            Unknown,
+	v1beta1.ConditionBacklogWithinTarget:     Behind,
+	v1beta1.ConditionBacklogOverLimit:        Behind,
+	v1beta1.ConditionFailedEvents:            FailedEvents,
+	v1beta1.ConditionReconciling:             Updating,
+	v1beta1.ConditionProvisioned:             Updating,
 }
 
 // Problem is an unhealthy condition with the state that it causes. Type is empty for a problem that
@@ -82,7 +82,7 @@ func NewProblem(state State, reason, message string) Problem {
 
 // Headline returns the fleet's overall state and its cause, given its problems with the worst
 // first. A suspended fleet is shown as Suspended, unless a problem may keep its relays running.
-func Headline(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus, problems []Problem) Problem {
+func Headline(spec *v1beta1.OutboxRelaySpec, status *v1beta1.OutboxRelayStatus, problems []Problem) Problem {
 	doubt := slices.IndexFunc(problems, mayDefeatSuspension)
 	switch {
 	case spec.Suspend && doubt >= 0:
@@ -91,7 +91,7 @@ func Headline(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus
 		return NewProblem(Suspended, ReasonSuspended, "spec.suspend is true, so events wait in the table")
 	case len(problems) > 0:
 		return problems[0]
-	case !meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionBacklogKnown):
+	case !meta.IsStatusConditionTrue(status.Conditions, v1beta1.ConditionBacklogKnown):
 		return NewProblem(Unknown, ReasonNotReported, "no relay has reported the backlog yet")
 	default:
 		return NewProblem(Publishing, ReasonRelaysRunning, "relays are running, and the backlog is within its target")
@@ -100,7 +100,7 @@ func Headline(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus
 
 // Problems returns the fleet's problems, the worst first. A reason that several conditions share
 // appears once, and conditions that are only symptoms of another one are left out.
-func Problems(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus) (problems []Problem) {
+func Problems(spec *v1beta1.OutboxRelaySpec, status *v1beta1.OutboxRelayStatus) (problems []Problem) {
 	for _, c := range status.Conditions {
 		if IsWarning(&c) {
 			problems = append(problems, Problem{c, Warning})
@@ -112,7 +112,7 @@ func Problems(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus
 	// Among problems with the same state, Available and Publishing come last. They show that the
 	// fleet is not working, while the other conditions say why. Only RowsUnclaimable follows them,
 	// so that it never hides the reason of another warning from the scripts that match it.
-	typeRank := map[string]int{v1alpha1.ConditionAvailable: 1, v1alpha1.ConditionPublishing: 1}
+	typeRank := map[string]int{v1beta1.ConditionAvailable: 1, v1beta1.ConditionPublishing: 1}
 	reasonRank := map[string]int{ReasonRowsUnclaimable: 2}
 	rank := func(p Problem) int { return typeRank[p.Type] + reasonRank[p.Reason] }
 	slices.SortStableFunc(problems, func(a, b Problem) int {
@@ -146,22 +146,22 @@ var effectsOfDependencies = []string{
 
 // isEffect reports whether c is only a symptom of a problem that another condition shows, such as
 // an old backlog while the broker is down.
-func isEffect(status *v1alpha1.OutboxRelayStatus, c metav1.Condition) bool {
-	all, b := status.Conditions, ptr.Deref(status.Backlog, v1alpha1.BacklogStatus{})
+func isEffect(status *v1beta1.OutboxRelayStatus, c metav1.Condition) bool {
+	all, b := status.Conditions, ptr.Deref(status.Backlog, v1beta1.BacklogStatus{})
 	isFalse := func(condition string) bool { return meta.IsStatusConditionFalse(all, condition) }
 	switch {
 	case slices.Contains(effectsOfDependencies, c.Reason) && slices.ContainsFunc(slices.Collect(maps.Values(conditionOf)), isFalse):
 		return true
 	case c.Reason == ReasonTooManyRows:
 		isMostlyBlocked := len(b.BlockedBy) > 0 && ptr.Deref(b.Blocked, 0) > ptr.Deref(b.Eligible, 0)
-		return isFalse(v1alpha1.ConditionBacklogWithinTarget) || isMostlyBlocked
-	case c.Type == v1alpha1.ConditionReady: // A fleet that publishes during a change is updating, not down.
-		change := meta.FindStatusCondition(all, v1alpha1.ConditionReconciling)
+		return isFalse(v1beta1.ConditionBacklogWithinTarget) || isMostlyBlocked
+	case c.Type == v1beta1.ConditionReady: // A fleet that publishes during a change is updating, not down.
+		change := meta.FindStatusCondition(all, v1beta1.ConditionReconciling)
 		isCausedByChange := IsUnhealthy(change) && change.Reason == c.Reason
-		return isCausedByChange && meta.IsStatusConditionTrue(all, v1alpha1.ConditionAvailable)
-	case c.Type == v1alpha1.ConditionAvailable, c.Reason == ReasonRolloutInProgress:
-		return isFalse(v1alpha1.ConditionReady) && meta.FindStatusCondition(all, v1alpha1.ConditionReady).Reason != c.Reason
-	case c.Type == v1alpha1.ConditionScalingActive:
+		return isCausedByChange && meta.IsStatusConditionTrue(all, v1beta1.ConditionAvailable)
+	case c.Type == v1beta1.ConditionAvailable, c.Reason == ReasonRolloutInProgress:
+		return isFalse(v1beta1.ConditionReady) && meta.FindStatusCondition(all, v1beta1.ConditionReady).Reason != c.Reason
+	case c.Type == v1beta1.ConditionScalingActive:
 		return slices.ContainsFunc(all, func(other metav1.Condition) bool { return other.Type != c.Type && IsUnhealthy(&other) })
 	default:
 		return false
@@ -170,13 +170,13 @@ func isEffect(status *v1alpha1.OutboxRelayStatus, c metav1.Condition) bool {
 
 // IsSampled reports whether status.backlog is current. It is not if the sample is old, or if the
 // relays have lost access to the table since.
-func IsSampled(status *v1alpha1.OutboxRelayStatus) bool {
+func IsSampled(status *v1beta1.OutboxRelayStatus) bool {
 	hasSample := status.Backlog != nil && status.Backlog.SampledAt != nil
-	if !hasSample || !meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionBacklogKnown) {
+	if !hasSample || !meta.IsStatusConditionTrue(status.Conditions, v1beta1.ConditionBacklogKnown) {
 		return false
 	}
 	return !slices.ContainsFunc(status.Conditions, func(c metav1.Condition) bool {
-		isAboutTableAccess := c.Type == v1alpha1.ConditionDatabaseReachable || c.Type == v1alpha1.ConditionSchemaValid
+		isAboutTableAccess := c.Type == v1beta1.ConditionDatabaseReachable || c.Type == v1beta1.ConditionSchemaValid
 		hasNoSampleSince := !status.Backlog.SampledAt.After(c.LastTransitionTime.Time)
 		return isAboutTableAccess && c.Status == metav1.ConditionFalse && hasNoSampleSince
 	})
@@ -186,8 +186,8 @@ func IsSampled(status *v1alpha1.OutboxRelayStatus) bool {
 // state Blocked on the cause, which is FAILED events or an unavailable topic, or else adds a
 // problem for retries. The last two count only once the oldest unsent row is older than the target
 // age. In ordering mode Table, blocked events are an outage, which the condition Publishing shows.
-func withBlockedEvents(spec *v1alpha1.OutboxRelaySpec, status *v1alpha1.OutboxRelayStatus, problems []Problem) []Problem {
-	b := ptr.Deref(status.Backlog, v1alpha1.BacklogStatus{})
+func withBlockedEvents(spec *v1beta1.OutboxRelaySpec, status *v1beta1.OutboxRelayStatus, problems []Problem) []Problem {
+	b := ptr.Deref(status.Backlog, v1beta1.BacklogStatus{})
 	if spec.OrdersTable() || !IsSampled(status) || ptr.Deref(b.Blocked, 0) == 0 {
 		return problems
 	}

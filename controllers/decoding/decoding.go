@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // problemKey is the annotation in which a placeholder carries the decoding error. The API server
@@ -60,9 +60,9 @@ func check(kind string, object []byte) error {
 		if err := checkQuantities(object); err != nil {
 			return err
 		}
-		return json.Unmarshal(object, &v1alpha1.OutboxRelay{})
+		return json.Unmarshal(object, &v1beta1.OutboxRelay{})
 	case "OutboxReplay":
-		return json.Unmarshal(object, &v1alpha1.OutboxReplay{})
+		return json.Unmarshal(object, &v1beta1.OutboxReplay{})
 	default:
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // Transport replaces undecodable objects in lists and watches. controller-runtime has no hook
@@ -21,7 +21,7 @@ func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err != nil || response.StatusCode != http.StatusOK {
 		return response, err
 	}
-	isOurAPI := strings.Contains(request.URL.Path, "/apis/"+v1alpha1.SchemeGroupVersion.String()+"/")
+	isOurAPI := strings.Contains(request.URL.Path, "/apis/"+v1beta1.SchemeGroupVersion.String()+"/")
 	if isOurAPI && strings.HasPrefix(response.Header.Get("Content-Type"), "application/json") {
 		response.Body, response.ContentLength = &body{Closer: response.Body, source: json.NewDecoder(response.Body)}, -1
 	}

@@ -31,8 +31,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
+	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/namespaces"
 	"github.com/relayfleet/relayfleet/controllers/outboxrelay"
 	"github.com/relayfleet/relayfleet/controllers/outboxreplay"
@@ -89,7 +90,7 @@ func NewScheme() (*runtime.Scheme, error) {
 	if err := clientgoscheme.AddToScheme(scheme); err != nil {
 		return nil, fmt.Errorf("register Kubernetes kinds: %w", err)
 	}
-	if err := v1alpha1.AddToScheme(scheme); err != nil {
+	if err := v1beta1.AddToScheme(scheme); err != nil {
 		return nil, fmt.Errorf("register Relayfleet kinds: %w", err)
 	}
 	return scheme, nil
@@ -143,6 +144,7 @@ func New(ctx context.Context, config *rest.Config, o Options) (manager.Manager, 
 	return m, errors.Join(
 		outboxrelay.Add(ctx, m, fleets),
 		outboxreplay.Add(m, shared, o.Limits.ForbidCloudRoles),
+		children.AddOwnerVersions(m, o.SkipNameValidation),
 		addUndecodableObjects(ctx, m, o),
 	)
 }

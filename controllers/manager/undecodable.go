@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/decoding"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -28,7 +28,7 @@ var undecodableMetric = prometheus.NewDesc("relayfleet_undecodable_object",
 func addUndecodableObjects(ctx context.Context, m manager.Manager, o Options) error {
 	// Start the informer here, because a standby manager does not run the controller that watches
 	// replays.
-	if _, err := m.GetCache().GetInformer(ctx, &v1alpha1.OutboxReplay{}, cache.BlockUntilSynced(false)); err != nil {
+	if _, err := m.GetCache().GetInformer(ctx, &v1beta1.OutboxReplay{}, cache.BlockUntilSynced(false)); err != nil {
 		return fmt.Errorf("watch replays: %w", err)
 	}
 	objects := undecodableObjects{m.GetCache()}
@@ -38,7 +38,7 @@ func addUndecodableObjects(ctx context.Context, m manager.Manager, o Options) er
 func (u undecodableObjects) each(ctx context.Context, visit func(client.Object)) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // A cache that is not filled blocks.
 	defer cancel()
-	for _, list := range []client.ObjectList{&v1alpha1.OutboxRelayList{}, &v1alpha1.OutboxReplayList{}} {
+	for _, list := range []client.ObjectList{&v1beta1.OutboxRelayList{}, &v1beta1.OutboxReplayList{}} {
 		if err := u.cache.List(ctx, list, client.UnsafeDisableDeepCopy); err != nil {
 			return fmt.Errorf("list resources: %w", err)
 		}

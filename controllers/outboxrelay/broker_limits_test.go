@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -22,7 +22,7 @@ func TestStatusNamesARefusingTopic(t *testing.T) {
 	s := scopeWith(o, reporting(func(r *report.Report) {
 		r.RefusingTopics = []report.RefusingTopic{{Name: "strict", Code: problem.BrokerFailed}, {Name: "<not a name>", Code: problem.TopicMissing}}
 	}))
-	c := meta.FindStatusCondition(s.status(o.Status).Conditions, v1alpha1.ConditionBrokerReachable)
+	c := meta.FindStatusCondition(s.status(o.Status).Conditions, v1beta1.ConditionBrokerReachable)
 	require.Equal(t, "False TopicUnavailable", string(c.Status)+" "+c.Reason)
 	require.Contains(t, c.Message, `topic "strict" refuses records`)
 	require.NotContains(t, c.Message, "not a name")
@@ -37,7 +37,7 @@ func TestStatusNamesThePartitionsOfAllRelaysAndHoldsTheSize(t *testing.T) {
 	}
 	o := outbox()
 	s := scopeWith(o, refusing(2, 5), refusing(0, 5))
-	c := meta.FindStatusCondition(s.status(o.Status).Conditions, v1alpha1.ConditionBrokerReachable)
+	c := meta.FindStatusCondition(s.status(o.Status).Conditions, v1beta1.ConditionBrokerReachable)
 	require.Equal(t, "False TopicUnavailable", string(c.Status)+" "+c.Reason)
 	require.Contains(t, c.Message, `topic "orders.events" refuses records in partitions 0, 2, 5: those events wait and other partitions continue`)
 	require.Equal(t, scaling.Unavailable, sampleOf(s).Broker)
@@ -72,8 +72,8 @@ func TestPublishingNamesThePartitionsThatHoldEventsBack(t *testing.T) {
 		"another symptom":        {[]report.Report{saying(problem.ShardWithoutOwner, problem.CauseUnknown, 2)}, "ShardWithoutOwner", "lock"},
 	} {
 		o := outbox()
-		o.Spec.Delivery = v1alpha1.DeliveryExactlyOnce
-		c := meta.FindStatusCondition(scopeWith(o, tc.relays...).status(o.Status).Conditions, v1alpha1.ConditionPublishing)
+		o.Spec.Delivery = v1beta1.DeliveryExactlyOnce
+		c := meta.FindStatusCondition(scopeWith(o, tc.relays...).status(o.Status).Conditions, v1beta1.ConditionPublishing)
 		require.Equal(t, "False "+tc.reason, string(c.Status)+" "+c.Reason, name)
 		require.Contains(t, c.Message, tc.message, name)
 	}
@@ -81,7 +81,7 @@ func TestPublishingNamesThePartitionsThatHoldEventsBack(t *testing.T) {
 
 func TestWrongTopicIsAWarningWhileOtherTopicsFlow(t *testing.T) {
 	t.Parallel()
-	var status v1alpha1.OutboxRelayStatus
+	var status v1beta1.OutboxRelayStatus
 	state, wrong := &relayState{}, []report.RefusingTopic{{Name: "ordres", Code: problem.TopicMissing}}
 	after := func(inserted, published, blocked int64, others ...report.RefusingTopic) string {
 		s := runningScope(func(r *report.Report) {
@@ -93,7 +93,7 @@ func TestWrongTopicIsAWarningWhileOtherTopicsFlow(t *testing.T) {
 		return headlineOf(status)
 	}
 	broker := func() string {
-		c := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBrokerReachable)
+		c := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionBrokerReachable)
 		return string(c.Status) + ": " + c.Message
 	}
 	require.Equal(t, "Outage TopicUnavailable", after(10, 0, 0), "nothing has ever flowed")
@@ -124,7 +124,7 @@ func TestStatusNamesTheBrokersQuota(t *testing.T) {
 	o := outbox()
 	s := scopeWith(o, reporting(func(r *report.Report) { r.Backlog.OldestEligibleAgeSeconds, r.ThrottledMillis = 90, 50_000 }))
 	s.policy.TargetBacklogAge = 30 * time.Second
-	c := meta.FindStatusCondition(s.status(o.Status).Conditions, v1alpha1.ConditionBacklogWithinTarget)
+	c := meta.FindStatusCondition(s.status(o.Status).Conditions, v1beta1.ConditionBacklogWithinTarget)
 	require.Equal(t, "False RateLimited", string(c.Status)+" "+c.Reason)
 	require.Contains(t, c.Message, "quota")
 	require.True(t, sampleOf(s).Throttled)
@@ -145,7 +145,7 @@ func TestStatusNamesTheClockOrTheMissingRight(t *testing.T) {
 		},
 	} {
 		o := outbox()
-		c := meta.FindStatusCondition(scopeWith(o, reporting(change)).status(o.Status).Conditions, v1alpha1.ConditionBrokerReachable)
+		c := meta.FindStatusCondition(scopeWith(o, reporting(change)).status(o.Status).Conditions, v1beta1.ConditionBrokerReachable)
 		require.Contains(t, c.Message, want)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -186,7 +186,7 @@ func (r *reconciler) applyDisruptionBudget(ctx context.Context, s *relayScope) e
 }
 
 func (r *reconciler) applyNetworkPolicy(ctx context.Context, s *relayScope) error {
-	if s.relay.Spec.NetworkPolicy.Mode == v1alpha1.ModeCreate {
+	if s.relay.Spec.NetworkPolicy.Mode == v1beta1.ModeCreate {
 		return r.applier.Apply(ctx, s.relay, resources.NetworkPolicy(s.relay, r.namespace), &networkingv1.NetworkPolicy{})
 	}
 	var policy networkingv1.NetworkPolicy
@@ -198,7 +198,7 @@ func (r *reconciler) applyNetworkPolicy(ctx context.Context, s *relayScope) erro
 }
 
 // remove deletes the object if the resource owns it.
-func (r *reconciler) remove(ctx context.Context, relay *v1alpha1.OutboxRelay, object client.Object) error {
+func (r *reconciler) remove(ctx context.Context, relay *v1beta1.OutboxRelay, object client.Object) error {
 	if err := r.applier.Adopt(ctx, relay, object); err != nil {
 		return err
 	}

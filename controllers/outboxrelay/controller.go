@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/namespaces"
@@ -64,7 +64,7 @@ type reconciler struct {
 
 // relayScope holds the inputs and results of one reconcile of an OutboxRelay.
 type relayScope struct {
-	relay *v1alpha1.OutboxRelay
+	relay *v1beta1.OutboxRelay
 	state *relayState
 	now   time.Time
 	// polled has the reports of all relays, and observation those that bear on the current spec.
@@ -109,7 +109,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.forget(request.NamespacedName) // Another operator may make the state stale.
 		return reconcile.Result{RequeueAfter: namespaces.RetryInterval, Priority: new(0)}, err
 	}
-	var relay v1alpha1.OutboxRelay
+	var relay v1beta1.OutboxRelay
 	if err := r.client.Get(ctx, request.NamespacedName, &relay); err != nil {
 		if apierrors.IsNotFound(err) {
 			r.forget(request.NamespacedName)
@@ -133,7 +133,6 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	for _, step := range []func(context.Context, *relayScope) error{
 		r.loadState,
-		r.keepImplicitDefaults,
 		r.selectReports,
 		r.examinePods,
 		r.adoptChildren,
@@ -177,7 +176,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 func (r *reconciler) forget(key types.NamespacedName) {
 	r.states.Forget(key)
 	r.metrics.forget(key)
-	relay := &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: key.Name}}
+	relay := &v1beta1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: key.Name}}
 	r.applier.Forget(key.Namespace, resources.Name(relay))
 	r.applier.Forget(key.Namespace, resources.ProvisionName(relay))
 	r.upgrades.Forget(key)
@@ -236,10 +235,10 @@ func (r *reconciler) loadState(ctx context.Context, s *relayScope) error {
 
 // reportStalled reports a problem that keeps a reconcile from starting. The relays stay as they
 // are.
-func (r *reconciler) reportStalled(ctx context.Context, relay *v1alpha1.OutboxRelay, problem *reconciling.StalledError) error {
+func (r *reconciler) reportStalled(ctx context.Context, relay *v1beta1.OutboxRelay, problem *reconciling.StalledError) error {
 	key := client.ObjectKeyFromObject(relay)
 	r.upgrades.Blocked(ctx, r.now(), key)
-	status := v1alpha1.OutboxRelayStatus{Conditions: reconciling.StalledConditions(relay, problem)}
+	status := v1beta1.OutboxRelayStatus{Conditions: reconciling.StalledConditions(relay, problem)}
 	r.metrics.set(key, fleetSnapshot{OutboxRelayStatus: status})
 	return reconciling.WriteStalled(ctx, r.client, r.events, relay, relay.Status.Conditions, problem)
 }

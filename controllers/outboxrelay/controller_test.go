@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 )
 
@@ -15,7 +15,7 @@ import (
 func TestEveryResultHasTheNormalPriority(t *testing.T) {
 	t.Parallel()
 	for _, problem := range []error{nil, errors.New("a conflict"), &reconciling.WaitingError{}, &reconciling.StalledError{}} {
-		s := &relayScope{relay: &v1alpha1.OutboxRelay{}, problem: problem}
+		s := &relayScope{relay: &v1beta1.OutboxRelay{}, problem: problem}
 		result, _ := s.result()
 		require.Equal(t, new(0), result.Priority, "%v", problem)
 	}

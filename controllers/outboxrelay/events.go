@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -20,7 +20,7 @@ import (
 )
 
 // recordEvents records an event when a condition turns unhealthy, changes its reason or recovers.
-func (r *reconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1alpha1.OutboxRelayStatus) {
+func (r *reconciler) recordEvents(relay *v1beta1.OutboxRelay, before, after v1beta1.OutboxRelayStatus) {
 	recorded := map[string]bool{}
 	for _, info := range conditions.Catalog {
 		now := meta.FindStatusCondition(after.Conditions, info.Name)
@@ -38,12 +38,12 @@ func (r *reconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1a
 		}
 	}
 	if areRelaysMissing(&after) && !areRelaysMissing(&before) { // Available has no other events, because it is False at every start.
-		message := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionAvailable).Message
+		message := meta.FindStatusCondition(after.Conditions, v1beta1.ConditionAvailable).Message
 		r.events.Eventf(relay, nil, corev1.EventTypeWarning, conditions.ReasonRelaysMissing, "Check", "%s", message)
 	}
 	// The loop above may have recorded the same reason.
-	stalled := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionStalled)
-	previous := valueOf(meta.FindStatusCondition(before.Conditions, v1alpha1.ConditionStalled))
+	stalled := meta.FindStatusCondition(after.Conditions, v1beta1.ConditionStalled)
+	previous := valueOf(meta.FindStatusCondition(before.Conditions, v1beta1.ConditionStalled))
 	if stalled != nil && !recorded[stalled.Reason] && stalled.Reason != previous.Reason {
 		r.events.Eventf(relay, nil, corev1.EventTypeWarning, stalled.Reason, "Reconcile", "%s", stalled.Message)
 	}
@@ -97,7 +97,7 @@ func (r *reconciler) recordCreated(s *relayScope, job types.UID, created report.
 	}
 }
 
-func (r *reconciler) recordScaleEvent(relay *v1alpha1.OutboxRelay, before, after v1alpha1.OutboxRelayStatus) {
+func (r *reconciler) recordScaleEvent(relay *v1beta1.OutboxRelay, before, after v1beta1.OutboxRelayStatus) {
 	from, to, changed := scaled(before, after)
 	if !changed {
 		return
@@ -112,7 +112,7 @@ func (r *reconciler) recordScaleEvent(relay *v1alpha1.OutboxRelay, before, after
 
 // explainStep returns the reason and the message of the event for a change of size. The message
 // always begins with the two sizes.
-func explainStep(from, to int32, status *v1alpha1.ScalingStatus) (reason, message string) {
+func explainStep(from, to int32, status *v1beta1.ScalingStatus) (reason, message string) {
 	step := scaling.DescribeStep(from, to)
 	switch reason := scaling.Reason(status.Reason); {
 	case strings.HasPrefix(status.Message, step):
@@ -127,7 +127,7 @@ func explainStep(from, to int32, status *v1alpha1.ScalingStatus) (reason, messag
 	}
 }
 
-func scaled(before, after v1alpha1.OutboxRelayStatus) (from, to int32, changed bool) {
+func scaled(before, after v1beta1.OutboxRelayStatus) (from, to int32, changed bool) {
 	was, is := valueOf(before.Scaling).DesiredReplicas, valueOf(after.Scaling).DesiredReplicas
 	if was == nil || is == nil {
 		return 0, 0, false

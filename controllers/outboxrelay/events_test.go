@@ -7,10 +7,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
-func onlyEventBetween(t *testing.T, before, after v1alpha1.OutboxRelayStatus) string {
+func onlyEventBetween(t *testing.T, before, after v1beta1.OutboxRelayStatus) string {
 	t.Helper()
 	recorder := events.NewFakeRecorder(10)
 	(&reconciler{events: recorder}).recordEvents(outbox(), before, after)
@@ -20,9 +20,9 @@ func onlyEventBetween(t *testing.T, before, after v1alpha1.OutboxRelayStatus) st
 
 func TestPlannedDrainIsNoWarning(t *testing.T) {
 	t.Parallel()
-	behind := func(reason string) v1alpha1.OutboxRelayStatus {
-		return v1alpha1.OutboxRelayStatus{Conditions: []metav1.Condition{
-			{Type: v1alpha1.ConditionBacklogWithinTarget, Status: metav1.ConditionFalse, Reason: reason},
+	behind := func(reason string) v1beta1.OutboxRelayStatus {
+		return v1beta1.OutboxRelayStatus{Conditions: []metav1.Condition{
+			{Type: v1beta1.ConditionBacklogWithinTarget, Status: metav1.ConditionFalse, Reason: reason},
 		}}
 	}
 	require.Contains(t, onlyEventBetween(t, behind("BacklogOverTarget"), behind("CatchingUp")), "Normal CatchingUp")
@@ -31,7 +31,7 @@ func TestPlannedDrainIsNoWarning(t *testing.T) {
 
 func TestScaleEventStatesTheStep(t *testing.T) {
 	t.Parallel()
-	before := v1alpha1.OutboxRelayStatus{Scaling: &v1alpha1.ScalingStatus{DesiredReplicas: new(int32(3))}}
+	before := v1beta1.OutboxRelayStatus{Scaling: &v1beta1.ScalingStatus{DesiredReplicas: new(int32(3))}}
 	for _, tc := range []struct {
 		to                    int32
 		reason, message, want string
@@ -42,9 +42,9 @@ func TestScaleEventStatesTheStep(t *testing.T) {
 		{1, "TableOwnedBy", "on standby", "TableOwnedBy scaling from 3 to 1 relay; on standby"},
 		{2, "Cooldown", "the size stays 2", "BacklogLow scaling from 3 to 2 relays"}, // The first status write has failed.
 	} {
-		after := v1alpha1.OutboxRelayStatus{Scaling: &v1alpha1.ScalingStatus{
+		after := v1beta1.OutboxRelayStatus{Scaling: &v1beta1.ScalingStatus{
 			DesiredReplicas: &tc.to, Reason: tc.reason, Message: tc.message,
-			Recent: []v1alpha1.ScaleChange{{From: 3, To: 2, Reason: "BacklogLow"}},
+			Recent: []v1beta1.ScaleChange{{From: 3, To: 2, Reason: "BacklogLow"}},
 		}}
 		require.Equal(t, "Normal "+tc.want, onlyEventBetween(t, before, after))
 	}

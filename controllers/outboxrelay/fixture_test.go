@@ -6,14 +6,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // scopeWith is a reconcile that has received these reports.
-func scopeWith(o *v1alpha1.OutboxRelay, reports ...report.Report) *relayScope {
+func scopeWith(o *v1beta1.OutboxRelay, reports ...report.Report) *relayScope {
 	s := &relayScope{relay: o, now: time.Now(), state: &relayState{}}
 	for i, r := range reports {
 		s.observation.Responses = append(s.observation.Responses, backlog.Response{Pod: types.UID(rune('a' + i)), At: s.now, Report: r})
@@ -36,11 +36,11 @@ func reporting(change func(*report.Report)) report.Report {
 }
 
 // outbox returns an OutboxRelay with the fields that conditions quote.
-func outbox(change ...func(*v1alpha1.OutboxRelay)) *v1alpha1.OutboxRelay {
-	o := &v1alpha1.OutboxRelay{
+func outbox(change ...func(*v1beta1.OutboxRelay)) *v1beta1.OutboxRelay {
+	o := &v1beta1.OutboxRelay{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders"},
-		Spec: v1alpha1.OutboxRelaySpec{
-			Table: "outbox", Topic: "orders.events", Kafka: v1alpha1.Kafka{BootstrapServers: []string{"kafka:9092"}},
+		Spec: v1beta1.OutboxRelaySpec{
+			Table: "outbox", Topic: "orders.events", Kafka: v1beta1.Kafka{BootstrapServers: []string{"kafka:9092"}},
 		},
 	}
 	for _, c := range change {

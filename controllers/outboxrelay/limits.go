@@ -9,7 +9,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 )
@@ -44,7 +44,7 @@ func (r *reconciler) checkFleetLimit(ctx context.Context, s *relayScope) error {
 	if r.limits.Fleets == 0 || s.state.isAdmitted {
 		return nil
 	}
-	var list v1alpha1.OutboxRelayList
+	var list v1beta1.OutboxRelayList
 	if err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list the namespace's resources: %w", err)
 	}
@@ -67,7 +67,7 @@ func (r *reconciler) checkFleetLimit(ctx context.Context, s *relayScope) error {
 
 // isOlder reports whether a was created before b. It breaks ties by name, because a restore creates
 // many resources in one second.
-func isOlder(a, b *v1alpha1.OutboxRelay) bool {
+func isOlder(a, b *v1beta1.OutboxRelay) bool {
 	if order := a.CreationTimestamp.Compare(b.CreationTimestamp.Time); order != 0 {
 		return order < 0
 	}

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -50,7 +50,7 @@ func (r *reconciler) updateCommonMetadata(ctx context.Context, s *relayScope) er
 	return nil
 }
 
-func (r *reconciler) updateMetadataOf(ctx context.Context, relay *v1alpha1.OutboxRelay, child client.Object) error {
+func (r *reconciler) updateMetadataOf(ctx context.Context, relay *v1beta1.OutboxRelay, child client.Object) error {
 	owner := metav1.GetControllerOfNoCopy(child)
 	isOwnedByFleetOrReplay := owner != nil && (owner.UID == relay.UID || owner.Kind == "OutboxReplay")
 	if !isOwnedByFleetOrReplay {

@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -24,7 +24,7 @@ type fleetMetrics struct {
 }
 
 type fleetSnapshot struct {
-	v1alpha1.OutboxRelayStatus
+	v1beta1.OutboxRelayStatus
 	// outdated is set while the fleet waits in the upgrade queue.
 	outdated bool
 	// wrongTopics lists the missing or forbidden topics that rows refer to.
@@ -61,30 +61,30 @@ func gaugeOf(name, help string, value func(fleetSnapshot) (float64, bool)) fleet
 var fleetGauges = append([]fleetGauge{
 	gaugeOf("backlog_age_seconds",
 		"How long the oldest event that can be published has waited; the last known value while the backlog is unknown.",
-		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.OldestEligibleAgeSeconds })),
-	gaugeOf("backlog_target_seconds", "The age above which the fleet grows.", ofScaling(func(s *v1alpha1.ScalingStatus) *int32 {
+		ofBacklog(func(b *v1beta1.BacklogStatus) *int64 { return b.OldestEligibleAgeSeconds })),
+	gaugeOf("backlog_target_seconds", "The age above which the fleet grows.", ofScaling(func(s *v1beta1.ScalingStatus) *int32 {
 		if s.Effective == nil {
 			return nil
 		}
 		return &s.Effective.TargetBacklogAgeSeconds
 	})),
 	gaugeOf("eligible_rows", "Rows that could be claimed; counting stops at a cap.",
-		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Eligible })),
+		ofBacklog(func(b *v1beta1.BacklogStatus) *int64 { return b.Eligible })),
 	gaugeOf("failed_rows", "Rows that are FAILED; counting stops at a cap.",
-		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Failed })),
+		ofBacklog(func(b *v1beta1.BacklogStatus) *int64 { return b.Failed })),
 	gaugeOf("blocked_rows", "Rows that wait for an earlier event; counting stops at a cap.",
-		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Blocked })),
+		ofBacklog(func(b *v1beta1.BacklogStatus) *int64 { return b.Blocked })),
 	gaugeOf("estimated_rows", "An estimate of eligible plus blocked rows, while counting has stopped at its cap.",
-		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.EstimatedRows })),
+		ofBacklog(func(b *v1beta1.BacklogStatus) *int64 { return b.EstimatedRows })),
 	gaugeOf("oldest_unsent_age_seconds",
 		"Age of the oldest row that is neither SENT nor FAILED; the last known value while the backlog is unknown.",
-		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.OldestUnsentAgeSeconds })),
+		ofBacklog(func(b *v1beta1.BacklogStatus) *int64 { return b.OldestUnsentAgeSeconds })),
 	gaugeOf("events_in_doubt", "Events that delivery ExactlyOnce may have published twice since the table's journal was created.",
 		func(s fleetSnapshot) (float64, bool) { return known(s.EventsInDoubt) }),
 	gaugeOf("desired_relays", "Desired number of relays.",
-		ofScaling(func(s *v1alpha1.ScalingStatus) *int32 { return s.DesiredReplicas })),
+		ofScaling(func(s *v1beta1.ScalingStatus) *int32 { return s.DesiredReplicas })),
 	gaugeOf("recommended_relays", "Number of relays before limits are applied.",
-		ofScaling(func(s *v1alpha1.ScalingStatus) *int32 { return s.RecommendedReplicas })),
+		ofScaling(func(s *v1beta1.ScalingStatus) *int32 { return s.RecommendedReplicas })),
 	gaugeOf("ready_relays", "Number of ready relays.", func(s fleetSnapshot) (float64, bool) {
 		return known(s.ReadyReplicas)
 	}),
@@ -122,7 +122,7 @@ func isTrue(conditions []metav1.Condition, condition string) (value float64, kno
 	c := meta.FindStatusCondition(conditions, condition)
 	switch {
 	case c == nil: // For Reconciling and Stalled, an absent condition means False.
-		return 0, condition == v1alpha1.ConditionReconciling || condition == v1alpha1.ConditionStalled
+		return 0, condition == v1beta1.ConditionReconciling || condition == v1beta1.ConditionStalled
 	case c.Status == metav1.ConditionTrue:
 		return 1, true
 	default:
@@ -141,7 +141,7 @@ func snakeCase(name string) string {
 	return b.String()
 }
 
-func ofBacklog(pick func(*v1alpha1.BacklogStatus) *int64) func(fleetSnapshot) (float64, bool) {
+func ofBacklog(pick func(*v1beta1.BacklogStatus) *int64) func(fleetSnapshot) (float64, bool) {
 	return func(s fleetSnapshot) (float64, bool) {
 		if s.Backlog == nil {
 			return 0, false
@@ -150,7 +150,7 @@ func ofBacklog(pick func(*v1alpha1.BacklogStatus) *int64) func(fleetSnapshot) (f
 	}
 }
 
-func ofScaling(pick func(*v1alpha1.ScalingStatus) *int32) func(fleetSnapshot) (float64, bool) {
+func ofScaling(pick func(*v1beta1.ScalingStatus) *int32) func(fleetSnapshot) (float64, bool) {
 	return func(s fleetSnapshot) (float64, bool) {
 		if s.Scaling == nil {
 			return 0, false

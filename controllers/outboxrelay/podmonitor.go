@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
@@ -24,7 +24,7 @@ type podMonitorState struct {
 }
 
 func (r *reconciler) applyPodMonitor(ctx context.Context, s *relayScope) error {
-	wanted := s.relay.Spec.PodMonitor.Mode == v1alpha1.ModeCreate
+	wanted := s.relay.Spec.PodMonitor.Mode == v1beta1.ModeCreate
 	monitor, configHash := resources.PodMonitor(s.relay), ""
 	if wanted {
 		var err error
@@ -58,7 +58,7 @@ func (r *reconciler) applyPodMonitor(ctx context.Context, s *relayScope) error {
 }
 
 func (r *reconciler) syncPodMonitor(
-	ctx context.Context, relay *v1alpha1.OutboxRelay, monitor *unstructured.Unstructured, wanted bool,
+	ctx context.Context, relay *v1beta1.OutboxRelay, monitor *unstructured.Unstructured, wanted bool,
 ) error {
 	existing := &unstructured.Unstructured{}
 	existing.SetGroupVersionKind(monitor.GroupVersionKind())

@@ -17,7 +17,7 @@ import (
 	applybatchv1 "k8s.io/client-go/applyconfigurations/batch/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
@@ -48,14 +48,15 @@ type provisionFailure struct {
 // provision runs the Job that creates the table and the topic in spec.provision. Until the Job has
 // succeeded, it returns an error, which delays the rollout. Existing relays are still scaled.
 func (r *reconciler) provision(ctx context.Context, s *relayScope) error {
-	if s.relay.Spec.Provision == (v1alpha1.Provision{}) {
+	if s.relay.Spec.Provision == (v1beta1.Provision{}) {
 		return r.removeProvisionJob(ctx, s, false)
 	}
-	inputs, err := children.HashOf(resources.ProvisionInputs(&s.relay.Spec))
+	provisionedFor := s.state.newestStatus(s.relay).ProvisionedFor
+	inputs, err := provisionHash(&s.relay.Spec, provisionedFor)
 	if err != nil {
 		return err
 	}
-	isDone := s.state.newestStatus(s.relay).ProvisionedFor == inputs
+	isDone := provisionedFor == inputs
 	if isDone && s.wasWaitingForJob() { // The operator may have restarted during a repair.
 		s.state.isRepairJob = true
 	}
@@ -85,7 +86,7 @@ func (r *reconciler) provision(ctx context.Context, s *relayScope) error {
 
 // wasWaitingForJob reports whether the last status shows an unfinished Job for the current spec.
 func (s *relayScope) wasWaitingForJob() bool {
-	c := valueOf(meta.FindStatusCondition(s.state.newestStatus(s.relay).Conditions, v1alpha1.ConditionProvisioned))
+	c := valueOf(meta.FindStatusCondition(s.state.newestStatus(s.relay).Conditions, v1beta1.ConditionProvisioned))
 	return c.Status == metav1.ConditionFalse && c.ObservedGeneration == s.relay.Generation
 }
 
@@ -142,13 +143,13 @@ func (s *relayScope) unfinishedProvisioning() provisioning {
 
 // setProvisioned sets the condition Provisioned and status.provisionedFor. It leaves the condition
 // as it is if an earlier step has failed.
-func (s *relayScope) setProvisioned(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setProvisioned(status *v1beta1.OutboxRelayStatus) {
 	switch p := s.provisioning; {
-	case s.relay.Spec.Provision == v1alpha1.Provision{}:
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionProvisioned)
+	case s.relay.Spec.Provision == v1beta1.Provision{}:
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionProvisioned)
 		status.ProvisionedFor = ""
 	case p.reason != "":
-		s.set(status, v1alpha1.ConditionProvisioned, p.status, p.reason, p.message)
+		s.set(status, v1beta1.ConditionProvisioned, p.status, p.reason, p.message)
 		status.ProvisionedFor = cmp.Or(p.succeededFor, status.ProvisionedFor)
 	}
 }

@@ -21,12 +21,13 @@ func (r *reconciler) selectReports(_ context.Context, s *relayScope) error {
 	if s.deployment == nil {
 		return nil
 	}
-	spec, err := children.HashOf(podRelevantSpec(&s.relay.Spec))
+	deployed := s.deployment.Annotations[annotationSpec]
+	spec, err := podSpecHash(&s.relay.Spec, deployed)
 	if err != nil {
 		return err
 	}
 	current := ""
-	if !s.changedByUser(s.deployment.Annotations[annotationSpec], spec) {
+	if spec == deployed {
 		template := &s.deployment.Spec.Template
 		current = resources.Configuration(template.Labels, &template.Spec)
 	}

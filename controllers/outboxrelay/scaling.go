@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -15,7 +15,7 @@ import (
 // maxRecent is the length of status.scaling.recent.
 const maxRecent = 10
 
-func policyOf(spec v1alpha1.Scaling, maxSampleAge time.Duration) scaling.Policy {
+func policyOf(spec v1beta1.Scaling, maxSampleAge time.Duration) scaling.Policy {
 	e := spec.Effective()
 	return scaling.Policy{
 		MinReplicas:        e.MinReplicas,
@@ -28,7 +28,7 @@ func policyOf(spec v1alpha1.Scaling, maxSampleAge time.Duration) scaling.Policy 
 		ScaleDownWindow:    inSeconds(e.ScaleDownWindowSeconds),
 		Cooldown:           inSeconds(e.CooldownSeconds),
 		Ineffective: map[string]scaling.Ineffective{
-			v1alpha1.IneffectiveRevert: scaling.Revert, v1alpha1.IneffectiveHold: scaling.Hold, v1alpha1.IneffectiveIgnore: scaling.Ignore,
+			v1beta1.IneffectiveRevert: scaling.Revert, v1beta1.IneffectiveHold: scaling.Hold, v1beta1.IneffectiveIgnore: scaling.Ignore,
 		}[e.OnIneffectiveScaleUp],
 		MaxSampleAge: maxSampleAge,
 	}
@@ -45,7 +45,7 @@ func (r *reconciler) decideSize(ctx context.Context, s *relayScope) error {
 	switch spec := s.relay.Spec; {
 	case spec.Suspend:
 		s.decision = scaling.Suspend()
-	case spec.Scaling.Effective().Mode == v1alpha1.ScalingManual:
+	case spec.Scaling.Effective().Mode == v1beta1.ScalingManual:
 		s.decision = scaling.DecideManual(state.desired, spec.Replicas, s.decision)
 		if s.policy.OrdersTable {
 			s.decision.Message += "; " + scaling.OneRelayWorks
@@ -54,13 +54,13 @@ func (r *reconciler) decideSize(ctx context.Context, s *relayScope) error {
 	s.decision = s.caps(r.limits).Apply(s.decision)
 	if isFirst := state.desired == 0 && s.relay.Status.Scaling == nil; !isFirst && state.desired != s.decision.Desired {
 		state.history = state.history.Scaled(s.now, sample, s.decision)
-		change := v1alpha1.ScaleChange{
+		change := v1beta1.ScaleChange{
 			Time:   statusTime(s.now),
 			From:   state.desired,
 			To:     s.decision.Desired,
 			Reason: string(s.decision.Reason),
 		}
-		state.recent = append([]v1alpha1.ScaleChange{change}, state.recent[:min(len(state.recent), maxRecent-1)]...)
+		state.recent = append([]v1beta1.ScaleChange{change}, state.recent[:min(len(state.recent), maxRecent-1)]...)
 	}
 	logSize(ctx, state.desired, s.decision)
 	state.desired = s.decision.Desired
@@ -98,7 +98,7 @@ func sampleOf(s *relayScope) scaling.Sample {
 		return sample
 	}
 	b := newest.Backlog
-	if s.relay.Spec.Database.Pooling != v1alpha1.PoolingTransaction { // Behind a pooler, the server's count does not apply.
+	if s.relay.Spec.Database.Pooling != v1beta1.PoolingTransaction { // Behind a pooler, the server's count does not apply.
 		sample.SpareConnections = b.SpareConnections
 	}
 	sample.Backlog = &scaling.Backlog{

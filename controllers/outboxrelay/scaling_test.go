@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -13,7 +13,7 @@ import (
 // A capped count without eligible rows would prevent every scale-down.
 func TestBlockedRowsDoNotCapTheBacklogByShard(t *testing.T) {
 	t.Parallel()
-	o := &v1alpha1.OutboxRelay{}
+	o := &v1beta1.OutboxRelay{}
 	r := reporting(func(r *report.Report) { r.Backlog.Eligible, r.Backlog.Blocked = 0, r.Backlog.Cap })
 	require.True(t, sampleOf(scopeWith(o, r)).Backlog.Capped)
 	byShard(o)
@@ -22,7 +22,7 @@ func TestBlockedRowsDoNotCapTheBacklogByShard(t *testing.T) {
 	require.True(t, sampleOf(scopeWith(o, r)).Backlog.Capped)
 }
 
-func byShard(o *v1alpha1.OutboxRelay) { o.Spec.Mapping.Preset = v1alpha1.PresetQueue }
+func byShard(o *v1beta1.OutboxRelay) { o.Spec.Mapping.Preset = v1beta1.PresetQueue }
 
 func TestEstimateLeavesBlockedRowsOut(t *testing.T) {
 	t.Parallel()
@@ -40,8 +40,8 @@ func TestEstimateLeavesBlockedRowsOut(t *testing.T) {
 func TestBaselineOfAScaleUpSurvivesARestart(t *testing.T) {
 	t.Parallel()
 	kept := scaling.Saved{PerRelay: 250, WithEase: 400, BaselineRate: 50, BaselineHasOutages: true}
-	s := &relayScope{relay: &v1alpha1.OutboxRelay{}, state: &relayState{history: scaling.Restore(kept)}, decision: scaling.Suspend()}
-	var status v1alpha1.OutboxRelayStatus
+	s := &relayScope{relay: &v1beta1.OutboxRelay{}, state: &relayState{history: scaling.Restore(kept)}, decision: scaling.Suspend()}
+	var status v1beta1.OutboxRelayStatus
 	s.setScaling(&status)
 	var restarted relayState
 	restarted.restoreScaling(status.Scaling)

@@ -25,7 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
@@ -62,12 +62,12 @@ func Add(ctx context.Context, m manager.Manager, o Options) error {
 	}
 	// The poller reads these from the cache, whether or not the controller has
 	// begun to watch them.
-	for _, object := range []client.Object{&v1alpha1.OutboxRelay{}, &corev1.Pod{}} {
+	for _, object := range []client.Object{&v1beta1.OutboxRelay{}, &corev1.Pod{}} {
 		if _, err := m.GetCache().GetInformer(ctx, object, cache.BlockUntilSynced(false)); err != nil {
 			return fmt.Errorf("start the poller's informers: %w", err)
 		}
 	}
-	if err := m.GetFieldIndexer().IndexField(ctx, &v1alpha1.OutboxRelay{}, tagIndex, indexByTag); err != nil {
+	if err := m.GetFieldIndexer().IndexField(ctx, &v1beta1.OutboxRelay{}, tagIndex, indexByTag); err != nil {
 		return fmt.Errorf("index fleets by their tag: %w", err)
 	}
 	fleets := newFleetMetrics()
@@ -96,14 +96,14 @@ func (r *reconciler) watch(m manager.Manager, o Options) error {
 	options.EnableWarmup = new(true) // A standby manager fills its cache, so that it takes over quickly.
 	err := builder.ControllerManagedBy(m).
 		Named("outboxrelay").
-		For(&v1alpha1.OutboxRelay{}, builder.WithPredicates(reconciling.SpecChanged())).
+		For(&v1beta1.OutboxRelay{}, builder.WithPredicates(reconciling.SpecChanged())).
 		Owns(&appsv1.Deployment{}, builder.WithPredicates(deploymentChanged())).
 		Owns(&batchv1.Job{}).
 		Owns(&corev1.ConfigMap{}).
 		Owns(&corev1.ServiceAccount{}).
 		Owns(&policyv1.PodDisruptionBudget{}, builder.WithPredicates(specOrLabelsChanged())).
 		Owns(&networkingv1.NetworkPolicy{}).
-		Watches(&v1alpha1.OutboxReplay{}, handler.Funcs{UpdateFunc: r.pollAfterReplay}).
+		Watches(&v1beta1.OutboxReplay{}, handler.Funcs{UpdateFunc: r.pollAfterReplay}).
 		WatchesRawSource(source.TypedChannel(r.poller.Triggers(), toRequest())).
 		WatchesRawSource(source.TypedChannel(r.upgrades.Triggers(), toRequest())).
 		WithOptions(options).
@@ -118,10 +118,10 @@ func (r *reconciler) watch(m manager.Manager, o Options) error {
 // sees the effect without waiting for a whole poll interval.
 func (r *reconciler) pollAfterReplay(ctx context.Context, e event.UpdateEvent, _ workqueue.TypedRateLimitingInterface[reconcile.Request]) {
 	isComplete := func(object client.Object) bool {
-		return meta.IsStatusConditionTrue(object.(*v1alpha1.OutboxReplay).Status.Conditions, v1alpha1.ConditionComplete)
+		return meta.IsStatusConditionTrue(object.(*v1beta1.OutboxReplay).Status.Conditions, v1beta1.ConditionComplete)
 	}
-	var relay v1alpha1.OutboxRelay
-	key := client.ObjectKey{Namespace: e.ObjectNew.GetNamespace(), Name: e.ObjectNew.(*v1alpha1.OutboxReplay).Spec.Relay.Name}
+	var relay v1beta1.OutboxRelay
+	key := client.ObjectKey{Namespace: e.ObjectNew.GetNamespace(), Name: e.ObjectNew.(*v1beta1.OutboxReplay).Spec.Relay.Name}
 	hasJustCompleted := isComplete(e.ObjectNew) && !isComplete(e.ObjectOld)
 	if hasJustCompleted && r.client.Get(ctx, key, &relay) == nil {
 		r.poller.PollAfterNextSample(relay.UID)

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/lease"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
@@ -31,10 +31,10 @@ type relayState struct {
 	desired int32
 	history scaling.History
 	// recent lists the latest size changes, for status.scaling.recent.
-	recent []v1alpha1.ScaleChange
+	recent []v1beta1.ScaleChange
 	// backlog is the last known backlog, even if it was not written to the status. It is nil until the
 	// first sample.
-	backlog *v1alpha1.BacklogStatus
+	backlog *v1beta1.BacklogStatus
 	// eventsInDoubt is the last known count of events that may have been published twice.
 	eventsInDoubt *int64
 	// insertedAtLastPublish is the table's count of inserts when the relays last reported published
@@ -62,20 +62,20 @@ type relayState struct {
 	// adoptedRelaysSeen is when relays of an earlier resource of this name last ran.
 	adoptedRelaysSeen time.Time
 	// commonMetadata is spec.commonMetadata as of the last reconcile.
-	commonMetadata v1alpha1.CommonMetadata
+	commonMetadata v1beta1.CommonMetadata
 	// podMonitor is nil until the PodMonitor has been applied or found absent.
 	podMonitor   *podMonitorState
 	kafkaCluster kafkaClusterState
 
 	// status is the last written status, and statusVersion the resource version after that write.
-	status        *v1alpha1.OutboxRelayStatus
+	status        *v1beta1.OutboxRelayStatus
 	statusVersion string
 	writtenAt     time.Time
 }
 
 // restore rebuilds the state from the status after a restart. It takes the larger size if a crash
 // between two writes has left status and Deployment different.
-func (s *relayState) restore(relay *v1alpha1.OutboxRelay, deployment *appsv1.Deployment) {
+func (s *relayState) restore(relay *v1beta1.OutboxRelay, deployment *appsv1.Deployment) {
 	s.restored = true
 	s.specGeneration = relay.Status.ObservedGeneration
 	s.restoreScaling(relay.Status.Scaling)
@@ -96,7 +96,7 @@ func (s *relayState) follow(deployment *appsv1.Deployment) {
 }
 
 // restoreScaling restores the scaling history from the status after a restart.
-func (s *relayState) restoreScaling(last *v1alpha1.ScalingStatus) {
+func (s *relayState) restoreScaling(last *v1beta1.ScalingStatus) {
 	if last == nil {
 		return
 	}
@@ -118,7 +118,7 @@ func (s *relayState) restoreScaling(last *v1alpha1.ScalingStatus) {
 
 // newestStatus returns a copy of the resource's status. It prefers the last written status while
 // the cache is behind.
-func (s *relayState) newestStatus(relay *v1alpha1.OutboxRelay) v1alpha1.OutboxRelayStatus {
+func (s *relayState) newestStatus(relay *v1beta1.OutboxRelay) v1beta1.OutboxRelayStatus {
 	if s.status == nil {
 		return *relay.Status.DeepCopy()
 	}

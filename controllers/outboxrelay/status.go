@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -44,7 +44,7 @@ func (r *reconciler) writeStatus(ctx context.Context, s *relayScope) error {
 	return nil
 }
 
-func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
+func (s *relayScope) status(before v1beta1.OutboxRelayStatus) v1beta1.OutboxRelayStatus {
 	status := *before.DeepCopy()
 	if !reconciling.IsRetried(s.problem) {
 		status.ObservedGeneration = s.relay.Generation
@@ -55,7 +55,7 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 	s.setTopic(&status)
 	s.setScaling(&status)
 	s.setLease(&status)
-	for _, set := range []func(*v1alpha1.OutboxRelayStatus){
+	for _, set := range []func(*v1beta1.OutboxRelayStatus){
 		s.setProvisioned,
 		s.forgetOutdatedJobFailure,
 		s.setDatabaseReachable,
@@ -90,17 +90,17 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 
 // forgetOutdatedJobFailure replaces the failure of a Job for an earlier spec. It would otherwise
 // stay for as long as a new mistake keeps the provision step from running.
-func (s *relayScope) forgetOutdatedJobFailure(status *v1alpha1.OutboxRelayStatus) {
-	c := valueOf(meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionProvisioned))
+func (s *relayScope) forgetOutdatedJobFailure(status *v1beta1.OutboxRelayStatus) {
+	c := valueOf(meta.FindStatusCondition(status.Conditions, v1beta1.ConditionProvisioned))
 	if c.Status == metav1.ConditionFalse && c.ObservedGeneration != s.relay.Generation {
 		s.set(status, c.Type, c.Status, conditions.ReasonProvisioning, "no Job has run for the current spec yet")
 	}
 }
 
 // putReadyFirst moves Ready to where a reader of kubectl describe looks first.
-func putReadyFirst(status *v1alpha1.OutboxRelayStatus) {
+func putReadyFirst(status *v1beta1.OutboxRelayStatus) {
 	all := status.Conditions
-	if i := slices.IndexFunc(all, func(c metav1.Condition) bool { return c.Type == v1alpha1.ConditionReady }); i > 0 {
+	if i := slices.IndexFunc(all, func(c metav1.Condition) bool { return c.Type == v1beta1.ConditionReady }); i > 0 {
 		status.Conditions = slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}
 }
@@ -114,7 +114,7 @@ func (s *relayScope) spares() int32 {
 	return max(0, min(s.observation.Spares(), s.deployment.Status.ReadyReplicas-1))
 }
 
-func (s *relayScope) setRelays(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setRelays(status *v1beta1.OutboxRelayStatus) {
 	status.SpareReplicas = s.spares()
 	status.Selector = resources.Selector(s.relay).String()
 	status.Version = cmp.Or(s.observation.Versions(), status.Version)
@@ -131,7 +131,7 @@ func (s *relayScope) setRelays(status *v1alpha1.OutboxRelayStatus) {
 
 // set sets a condition. The message should not contain numbers that keep changing, because each new
 // message causes a status write.
-func (s *relayScope) set(status *v1alpha1.OutboxRelayStatus, condition string, value metav1.ConditionStatus, reason, message string) {
+func (s *relayScope) set(status *v1beta1.OutboxRelayStatus, condition string, value metav1.ConditionStatus, reason, message string) {
 	meta.SetStatusCondition(&status.Conditions, metav1.Condition{
 		Type: condition, Status: value, Reason: reason, Message: message,
 		ObservedGeneration: s.relay.Generation, LastTransitionTime: metav1.NewTime(s.now),
@@ -149,10 +149,10 @@ func valueOf[T any](p *T) (value T) {
 }
 
 // setSummary fills in status.summary. It runs after the conditions are set.
-func (s *relayScope) setSummary(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setSummary(status *v1beta1.OutboxRelayStatus) {
 	spec := &s.relay.Spec
 	headline := conditions.Headline(spec, status, conditions.Problems(spec, status))
-	status.Summary = &v1alpha1.Summary{State: string(headline.State), Reason: headline.Reason, Ordering: spec.EffectiveOrderingMode()}
+	status.Summary = &v1beta1.Summary{State: string(headline.State), Reason: headline.Reason, Ordering: spec.EffectiveOrderingMode()}
 	if b := status.Backlog; conditions.IsSampled(status) {
 		status.Summary.LagSeconds = b.OldestEligibleAgeSeconds
 		status.Summary.Blocked = b.Blocked

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -23,9 +23,9 @@ const limitFailed = "failed"
 
 // setBacklogWithinTarget compares the backlog age with its target. The condition recovers only at
 // half of the target, so that it does not flap.
-func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setBacklogWithinTarget(status *v1beta1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionBacklogWithinTarget, value, reason, message)
+		s.set(status, v1beta1.ConditionBacklogWithinTarget, value, reason, message)
 	}
 	sample, known := s.observation.Newest()
 	if !known {
@@ -34,7 +34,7 @@ func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) 
 	}
 	target := s.policy.TargetBacklogAge.Seconds()
 	limit := target
-	if meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionBacklogWithinTarget) {
+	if meta.IsStatusConditionFalse(status.Conditions, v1beta1.ConditionBacklogWithinTarget) {
 		limit = target / 2
 	}
 	aboveTarget := fmt.Sprintf("the backlog age has exceeded the target of %.0f s; this clears when it is down to %g s", target, target/2)
@@ -58,7 +58,7 @@ func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) 
 // drainsAsPlanned reports whether the backlog will clear within catchUpSeconds. The scaling
 // decision must also have the reason CatchingUp, with two exceptions: in mode Manual, and near the
 // end of catching up, when the age is back within the target but still above half of it.
-func (s *relayScope) drainsAsPlanned(status *v1alpha1.OutboxRelayStatus, isWithinTarget bool) bool {
+func (s *relayScope) drainsAsPlanned(status *v1beta1.OutboxRelayStatus, isWithinTarget bool) bool {
 	decision := valueOf(status.Scaling)
 	if left := decision.EstimatedDrainSeconds; left == nil || *left > int64(s.policy.CatchUp.Seconds()) {
 		return false
@@ -76,8 +76,8 @@ func (s *relayScope) catchingUpMessage(secondsLeft int64) string {
 
 // catchingUp returns the condition BacklogWithinTarget if it has the reason CatchingUp, or else
 // nil.
-func catchingUp(status *v1alpha1.OutboxRelayStatus) *metav1.Condition {
-	c := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBacklogWithinTarget)
+func catchingUp(status *v1beta1.OutboxRelayStatus) *metav1.Condition {
+	c := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionBacklogWithinTarget)
 	if c != nil && c.Reason == conditions.ReasonCatchingUp {
 		return c
 	}
@@ -86,20 +86,20 @@ func catchingUp(status *v1alpha1.OutboxRelayStatus) *metav1.Condition {
 
 // setBacklogOverLimit compares the backlog with the limits in spec.backlog. The condition recovers
 // only at 90% of a limit, so that it does not flap.
-func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setBacklogOverLimit(status *v1beta1.OutboxRelayStatus) {
 	limits := s.relay.Spec.Backlog
-	if limits == (v1alpha1.BacklogLimits{}) {
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionBacklogOverLimit)
+	if limits == (v1beta1.BacklogLimits{}) {
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionBacklogOverLimit)
 		return
 	}
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionBacklogOverLimit, value, reason, message)
+		s.set(status, v1beta1.ConditionBacklogOverLimit, value, reason, message)
 	}
 	sample, known := s.observation.Newest()
 	b := status.Backlog
 	counted := sample.Backlog.Eligible + sample.Backlog.Blocked
 	over := func(n, limit int64) bool {
-		if meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionBacklogOverLimit) {
+		if meta.IsStatusConditionTrue(status.Conditions, v1beta1.ConditionBacklogOverLimit) {
 			limit -= limit / 10
 		}
 		return n > limit
@@ -131,9 +131,9 @@ func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *relayScope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setFailedEvents(status *v1beta1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionFailedEvents, value, reason, message)
+		s.set(status, v1beta1.ConditionFailedEvents, value, reason, message)
 	}
 	sample, known := s.observation.Newest()
 	halts := sample.Backlog.Failed > 0 && s.relay.Spec.Ordering.OnFailed != string(settings.Skip)
@@ -159,7 +159,7 @@ func (s *relayScope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 
 // setBacklog fills in status.backlog from the newest sample. Without a recent one, it falls back to
 // the last known sample, which may be newer than the last write.
-func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setBacklog(status *v1beta1.OutboxRelayStatus) {
 	sample, known := s.observation.Newest()
 	if !known {
 		if s.state.backlog != nil {
@@ -170,7 +170,7 @@ func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 	defer func() { s.state.backlog = status.Backlog }()
 	status.Limits = s.observation.Limits()
 	b, rates := sample.Backlog, s.observation.Rates()
-	status.Backlog = &v1alpha1.BacklogStatus{
+	status.Backlog = &v1beta1.BacklogStatus{
 		OldestEligibleAgeSeconds: new(int64(b.OldestEligibleAgeSeconds)),
 		OldestUnsentAgeSeconds:   new(int64(b.OldestUnsentAgeSeconds)),
 		Eligible:                 new(b.Eligible),
@@ -186,7 +186,7 @@ func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 	if s.relay.Spec.ByShard() { // Claims by shard are not stored in rows, so they cannot be counted.
 		status.Backlog.InFlight, status.Backlog.ExpiredLeases, status.Backlog.ReclaimedPerMinute = nil, nil, nil
 	}
-	if s.relay.Spec.EffectiveOrderingMode() != v1alpha1.OrderingNone {
+	if s.relay.Spec.EffectiveOrderingMode() != v1beta1.OrderingNone {
 		status.Backlog.Blocked, status.Backlog.BlockedBy = new(b.Blocked), b.BlockedBy
 	}
 	if b.EstimatedRows > 0 {
@@ -202,22 +202,22 @@ func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 
 // setEventsInDoubt sets the count of events that may have been published twice. It keeps the last
 // known total while no relay reports one.
-func (s *relayScope) setEventsInDoubt(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setEventsInDoubt(status *v1beta1.OutboxRelayStatus) {
 	s.state.eventsInDoubt = cmp.Or(s.observation.EventsInDoubt(), s.state.eventsInDoubt, status.EventsInDoubt)
-	if s.relay.Spec.Delivery != v1alpha1.DeliveryExactlyOnce {
+	if s.relay.Spec.Delivery != v1beta1.DeliveryExactlyOnce {
 		s.state.eventsInDoubt = nil
 	}
 	status.EventsInDoubt = s.state.eventsInDoubt
 }
 
-func (s *relayScope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setBacklogKnown(status *v1beta1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionBacklogKnown, value, reason, message)
+		s.set(status, v1beta1.ConditionBacklogKnown, value, reason, message)
 	}
 	_, known := s.observation.Newest()
 	// After an outage, stay False until there is a sample. Going through Unknown would lose the
 	// Kubernetes event that announces the recovery.
-	before := valueOf(meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBacklogKnown))
+	before := valueOf(meta.FindStatusCondition(status.Conditions, v1beta1.ConditionBacklogKnown))
 	hasFailed := before.Reason == conditions.ReasonTableNotSampled
 	switch {
 	case known:
@@ -243,7 +243,7 @@ func (s *relayScope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 
 // staleBacklogNote returns the suffix for messages about an unknown backlog. It quotes the time of
 // the last sample, so the text does not change until the next one.
-func staleBacklogNote(b *v1alpha1.BacklogStatus) string {
+func staleBacklogNote(b *v1beta1.BacklogStatus) string {
 	if b == nil || b.SampledAt == nil {
 		return "; scaling is paused"
 	}

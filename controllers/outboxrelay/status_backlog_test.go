@@ -7,15 +7,15 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 func TestBacklogOverLimitDoesNotFlap(t *testing.T) {
 	t.Parallel()
-	o := outbox(func(o *v1alpha1.OutboxRelay) {
-		o.Spec.Backlog = v1alpha1.BacklogLimits{LimitRows: 1000, LimitBytes: 1000}
+	o := outbox(func(o *v1beta1.OutboxRelay) {
+		o.Spec.Backlog = v1beta1.BacklogLimits{LimitRows: 1000, LimitBytes: 1000}
 	})
 	waiting := func(rows, bytes int64) *relayScope {
 		return scopeWith(o, reporting(func(r *report.Report) { r.Backlog.Eligible, r.Backlog.TableBytes = rows, &bytes }))
@@ -43,8 +43,8 @@ func TestBacklogConditionNamesTheRateLimit(t *testing.T) {
 		"an outage has begun":       {100, 90, 50_000, problem.Unreachable, "False BacklogOverTarget"},
 		"the limit was removed":     {0, 90, 50_000, problem.OK, "False BacklogOverTarget"},
 	} {
-		o := outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.MaxEventsPerSecond = tc.limit })
-		after := func(seconds int64, before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
+		o := outbox(func(o *v1beta1.OutboxRelay) { o.Spec.MaxEventsPerSecond = tc.limit })
+		after := func(seconds int64, before v1beta1.OutboxRelayStatus) v1beta1.OutboxRelayStatus {
 			s := scopeWith(o, reporting(func(r *report.Report) {
 				r.Backlog.OldestEligibleAgeSeconds, r.RateLimitedMillis, r.Broker.Code = tc.age+float64(seconds), tc.waitedMillis+seconds, tc.broker
 			}))
@@ -52,7 +52,7 @@ func TestBacklogConditionNamesTheRateLimit(t *testing.T) {
 			return s.status(before)
 		}
 		status := after(0, o.Status)
-		c := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBacklogWithinTarget)
+		c := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionBacklogWithinTarget)
 		require.Equal(t, tc.want, string(c.Status)+" "+c.Reason, name)
 		require.False(t, shouldWriteStatus(status, after(5, status), time.Minute), name)
 	}

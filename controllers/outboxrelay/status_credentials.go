@@ -4,7 +4,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -13,16 +13,16 @@ import (
 // warnOfRefusedCredentials puts a warning on a dependency's condition if relays work only with
 // their previous credentials. It runs after those conditions are set, and does not overwrite an
 // outage or a wrong topic, which are more urgent.
-func (s *relayScope) warnOfRefusedCredentials(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) warnOfRefusedCredentials(status *v1beta1.OutboxRelayStatus) {
 	for _, d := range []struct {
 		credentials       report.Credentials
 		dependency        problem.Dependency
 		condition, reason string
 	}{
-		{report.OfDatabase, problem.Database, v1alpha1.ConditionDatabaseReachable, conditions.ReasonDatabaseCredentialsRefused},
-		{report.OfBroker, problem.Broker, v1alpha1.ConditionBrokerReachable, conditions.ReasonBrokerCredentialsRefused},
-		{report.OfRegistry, problem.Registry, v1alpha1.ConditionSchemaRegistryReachable, conditions.ReasonRegistryCredentialsRefused},
-		{report.OfCollector, problem.Collector, v1alpha1.ConditionSpansExported, conditions.ReasonCollectorCredentialsRefused},
+		{report.OfDatabase, problem.Database, v1beta1.ConditionDatabaseReachable, conditions.ReasonDatabaseCredentialsRefused},
+		{report.OfBroker, problem.Broker, v1beta1.ConditionBrokerReachable, conditions.ReasonBrokerCredentialsRefused},
+		{report.OfRegistry, problem.Registry, v1beta1.ConditionSchemaRegistryReachable, conditions.ReasonRegistryCredentialsRefused},
+		{report.OfCollector, problem.Collector, v1beta1.ConditionSpansExported, conditions.ReasonCollectorCredentialsRefused},
 	} {
 		// One relay with rejected credentials is enough, because a changed Secret reaches the pods
 		// one by one.

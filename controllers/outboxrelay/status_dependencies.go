@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
@@ -37,7 +37,7 @@ type fleetHealth struct {
 }
 
 // cause describes the problem with the names in the spec, if they are those that the relays use.
-func (h fleetHealth) cause(spec *v1alpha1.OutboxRelaySpec, row problem.Row) string {
+func (h fleetHealth) cause(spec *v1beta1.OutboxRelaySpec, row problem.Row) string {
 	switch {
 	case h.isOutdated:
 		return outdatedProblemMessage
@@ -50,7 +50,7 @@ func (h fleetHealth) cause(spec *v1alpha1.OutboxRelaySpec, row problem.Row) stri
 
 // message describes the problem for a condition. It omits the number of affected relays: a large
 // fleet is sampled, so it changes with each poll.
-func (h fleetHealth) message(spec *v1alpha1.OutboxRelaySpec, row problem.Row) string {
+func (h fleetHealth) message(spec *v1beta1.OutboxRelaySpec, row problem.Row) string {
 	text := h.cause(spec, row)
 	if h.affected < h.answered && !h.isOutdated {
 		text = "some of the relays: " + text
@@ -143,7 +143,7 @@ func mostFrequentProblem(o backlog.Observation, pick func(report.Report) report.
 	return found
 }
 
-func (s *relayScope) setDatabaseReachable(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setDatabaseReachable(status *v1beta1.OutboxRelayStatus) {
 	reason, message := conditions.ReasonReachable, "the relays can use the database"
 	// Relays that report nothing do not count, because they may not have needed a new connection.
 	refused := combineHealth(s.observation, func(r report.Report) report.Health {
@@ -152,13 +152,13 @@ func (s *relayScope) setDatabaseReachable(status *v1alpha1.OutboxRelayStatus) {
 	if refused.affected > 0 {
 		reason, message = conditions.ReasonNewConnectionsFail, newConnectionsMessage(&s.relay.Spec, refused)
 	}
-	s.setHealth(status, v1alpha1.ConditionDatabaseReachable, databaseHealth(s.observation), problem.Database, reason, message)
+	s.setHealth(status, v1beta1.ConditionDatabaseReachable, databaseHealth(s.observation), problem.Database, reason, message)
 }
 
 // newConnectionsMessage describes a database that accepts no new connections. If the server is
 // simply unreachable, it suggests PostgreSQL's smart shutdown as the cause, which keeps existing
 // sessions open.
-func newConnectionsMessage(spec *v1alpha1.OutboxRelaySpec, refused fleetHealth) string {
+func newConnectionsMessage(spec *v1beta1.OutboxRelaySpec, refused fleetHealth) string {
 	text := "the relays work on their open sessions, but have failed to open another"
 	if refused.code == problem.Unreachable {
 		text += "; the server may be in a smart shutdown, which waits for these sessions and delays a failover"
@@ -166,7 +166,7 @@ func newConnectionsMessage(spec *v1alpha1.OutboxRelaySpec, refused fleetHealth) 
 	return text + "; last seen: " + refused.cause(spec, problem.Database.Row(refused.code))
 }
 
-func (s *relayScope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setSchemaValid(status *v1beta1.OutboxRelayStatus) {
 	reason, message := conditions.ReasonValid, "table "+remedies.TableName(&s.relay.Spec)+" can serve as an outbox"
 	findings := s.observation.Findings()
 	switch lack := s.missingIndexes(); {
@@ -182,7 +182,7 @@ func (s *relayScope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {
 	if pod := s.observation.CurrentPod; reason != conditions.ReasonValid && pod != "" {
 		message += ": " + resources.ExecCommand(s.relay.Namespace, pod, remedies.CheckCommand(findings))
 	}
-	s.setHealth(status, v1alpha1.ConditionSchemaValid, s.schemaHealthWithAdvice(), problem.Schema, reason, message)
+	s.setHealth(status, v1beta1.ConditionSchemaValid, s.schemaHealthWithAdvice(), problem.Schema, reason, message)
 }
 
 // missingIndexes says which needed indexes the relays lack, or returns "". Earlier relays report
@@ -202,16 +202,16 @@ func (s *relayScope) missingIndexes() string {
 // blameMissingIndexes names the missing indexes in each condition that says that statements fail,
 // because a timeout looks like any other refusal. It runs late, because several conditions can have
 // that reason, and they build their messages from different reports.
-func (s *relayScope) blameMissingIndexes(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) blameMissingIndexes(status *v1beta1.OutboxRelayStatus) {
 	lack := s.missingIndexes()
 	for i, c := range status.Conditions {
-		if c.Reason == string(problem.DatabaseFailed) && c.Type != v1alpha1.ConditionProvisioned && lack != "" {
+		if c.Reason == string(problem.DatabaseFailed) && c.Type != v1beta1.ConditionProvisioned && lack != "" {
 			status.Conditions[i].Message += "; statements may time out because " + lack + ": relayfleet schema check prints the fix"
 		}
 	}
 }
 
-func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setBrokerReachable(status *v1beta1.OutboxRelayStatus) {
 	health, flows := brokerHealth(s.observation), s.trackFlow(status)
 	topic := s.relay.Spec.EffectiveTopic()
 	wrong, unavailable := s.observation.WrongTopics(topic), s.observation.UnavailableTopics(topic)
@@ -222,11 +222,11 @@ func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
 		if s.relay.Spec.OrdersTable() { // No other topic or partition continues.
 			message = remedies.TableBlockedByTopics(slices.Concat(unavailable, wrong))
 		}
-		s.set(status, v1alpha1.ConditionBrokerReachable, value, conditions.ReasonTopicUnavailable, message)
+		s.set(status, v1beta1.ConditionBrokerReachable, value, conditions.ReasonTopicUnavailable, message)
 	}
 	switch {
 	case health.code != problem.OK || len(wrong)+len(unavailable) == 0:
-		s.setHealth(status, v1alpha1.ConditionBrokerReachable, health, problem.Broker,
+		s.setHealth(status, v1beta1.ConditionBrokerReachable, health, problem.Broker,
 			conditions.ReasonReachable, "the relays can publish to "+remedies.TopicName(&s.relay.Spec))
 	case len(unavailable) > 0:
 		set(metav1.ConditionFalse, remedies.RefusingTopics(unavailable))
@@ -241,10 +241,10 @@ func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
 // been inserted since it did. Without the second case, one row with a misspelled topic would look
 // like an outage whenever the application is idle. After an operator restart, the answer is
 // recovered from BrokerReachable, whose TopicUnavailable warning is set only while events flow.
-func (s *relayScope) trackFlow(status *v1alpha1.OutboxRelayStatus) (flows bool) {
+func (s *relayScope) trackFlow(status *v1beta1.OutboxRelayStatus) (flows bool) {
 	sample, _ := s.observation.Newest()
 	inserted, isPublishing := sample.Backlog.Inserted, s.observation.Rates().Published > 0
-	broker := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBrokerReachable)
+	broker := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionBrokerReachable)
 	hasFlowed := conditions.IsWarning(broker) && broker.Reason == conditions.ReasonTopicUnavailable
 	if inserted == nil {
 		return isPublishing || hasFlowed
@@ -256,9 +256,9 @@ func (s *relayScope) trackFlow(status *v1alpha1.OutboxRelayStatus) (flows bool) 
 	return ptr.Equal(inserted, s.state.insertedAtLastPublish)
 }
 
-func (s *relayScope) setSchemaRegistryReachable(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setSchemaRegistryReachable(status *v1beta1.OutboxRelayStatus) {
 	if s.relay.Spec.SchemaRegistry == nil {
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionSchemaRegistryReachable)
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionSchemaRegistryReachable)
 		return
 	}
 	reason, message := conditions.ReasonReachable, "the relays can read "+remedies.RegistryName(&s.relay.Spec)
@@ -266,11 +266,11 @@ func (s *relayScope) setSchemaRegistryReachable(status *v1alpha1.OutboxRelayStat
 		reason, message = conditions.ReasonVersionNotPinned, "Avro payloads are labelled with the subject's latest schema version, "+
 			"even if they were written with an older one: pin the version that the application writes in spec.schemaRegistry.versions"
 	}
-	s.setHealth(status, v1alpha1.ConditionSchemaRegistryReachable, registryHealth(s.observation), problem.Registry, reason, message)
+	s.setHealth(status, v1beta1.ConditionSchemaRegistryReachable, registryHealth(s.observation), problem.Registry, reason, message)
 }
 
 func (s *relayScope) setHealth(
-	status *v1alpha1.OutboxRelayStatus, condition string, h fleetHealth, d problem.Dependency, reason, message string,
+	status *v1beta1.OutboxRelayStatus, condition string, h fleetHealth, d problem.Dependency, reason, message string,
 ) {
 	switch h.code {
 	case problem.OK:
@@ -320,9 +320,9 @@ func (s *relayScope) dependencyProblems() []dependencyProblem {
 
 // setNotificationsHeard reports whether relays receive PostgreSQL notifications. The condition
 // concerns latency only: without notifications, relays poll the table.
-func (s *relayScope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {
-	if s.relay.Spec.WakeUp.Mode != v1alpha1.WakeUpNotify {
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionNotificationsHeard)
+func (s *relayScope) setNotificationsHeard(status *v1beta1.OutboxRelayStatus) {
+	if s.relay.Spec.WakeUp.Mode != v1beta1.WakeUpNotify {
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionNotificationsHeard)
 		return
 	}
 	h := firstProblem(s.observation, problem.Notifications, func(r report.Report) report.Health {
@@ -330,30 +330,30 @@ func (s *relayScope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {
 	})
 	channel := remedies.ChannelName(&s.relay.Spec)
 	if h.code == problem.Unchecked {
-		s.set(status, v1alpha1.ConditionNotificationsHeard, metav1.ConditionUnknown, conditions.ReasonNotReported,
+		s.set(status, v1beta1.ConditionNotificationsHeard, metav1.ConditionUnknown, conditions.ReasonNotReported,
 			"no relay has reported yet whether it receives notifications on "+channel)
 		return
 	}
-	s.setHealth(status, v1alpha1.ConditionNotificationsHeard, h, problem.Notifications,
+	s.setHealth(status, v1beta1.ConditionNotificationsHeard, h, problem.Notifications,
 		conditions.ReasonHeard, "relays receive notifications on "+channel)
 }
 
 // setSpansExported reports whether the collector accepts spans. A failure affects only traces, and
 // delays no event.
-func (s *relayScope) setSpansExported(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setSpansExported(status *v1beta1.OutboxRelayStatus) {
 	if valueOf(s.relay.Spec.Tracing).Collector == nil {
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionSpansExported)
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionSpansExported)
 		return
 	}
 	h := firstProblem(s.observation, problem.Collector, func(r report.Report) report.Health {
 		return report.Health{Code: r.Collector, Details: r.CollectorDetails}
 	})
 	if h.code == problem.Unchecked {
-		s.set(status, v1alpha1.ConditionSpansExported, metav1.ConditionUnknown, conditions.ReasonNotReported,
+		s.set(status, v1beta1.ConditionSpansExported, metav1.ConditionUnknown, conditions.ReasonNotReported,
 			"no relay has exported a span yet")
 		return
 	}
-	s.setHealth(status, v1alpha1.ConditionSpansExported, h, problem.Collector, conditions.ReasonExported, "the collector accepts spans")
+	s.setHealth(status, v1beta1.ConditionSpansExported, h, problem.Collector, conditions.ReasonExported, "the collector accepts spans")
 }
 
 // firstProblem returns the first of a dependency's problems that a relay reports, or else OK or

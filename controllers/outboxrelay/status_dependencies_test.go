@@ -6,23 +6,23 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 func TestFailingNewConnectionsAreAWarning(t *testing.T) {
 	t.Parallel()
-	var status v1alpha1.OutboxRelayStatus
+	var status v1beta1.OutboxRelayStatus
 	// The fleet's second relay is healthy.
 	messageWith := func(database problem.Code, refusal *report.Health) string {
 		status = runningScope(func(r *report.Report) { r.Database.Code, r.NewConnections = database, refusal }, healthy()).status(status)
-		return meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionDatabaseReachable).Message
+		return meta.FindStatusCondition(status.Conditions, v1beta1.ConditionDatabaseReachable).Message
 	}
 	unanswered := &report.Health{Code: problem.Unreachable, Details: []string{problem.DetailTCPUnanswered}}
 	require.Regexp(t, "smart shutdown.*TCP connection to the database gets no answer", messageWith(problem.OK, unanswered))
 	require.Equal(t, "Warning NewConnectionsFail", headlineOf(status))
-	require.True(t, meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionReady))
+	require.True(t, meta.IsStatusConditionTrue(status.Conditions, v1beta1.ConditionReady))
 
 	limit := messageWith(problem.OK, &report.Health{Code: problem.DatabaseFailed, Details: []string{problem.DetailConnectionLimit}})
 	require.Contains(t, limit, "max_connections")
@@ -43,11 +43,11 @@ func TestCorrectedTopicNoLongerBlocksTheTable(t *testing.T) {
 			r.Publishing.Code, r.Rates.Published, r.Backlog = problem.OK, 100, backlog
 		})
 		s.relay.Spec.Ordering.Mode = mode
-		status := s.status(v1alpha1.OutboxRelayStatus{})
-		return headlineOf(status), meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBrokerReachable).Message
+		status := s.status(v1beta1.OutboxRelayStatus{})
+		return headlineOf(status), meta.FindStatusCondition(status.Conditions, v1beta1.ConditionBrokerReachable).Message
 	}
 	flowing := &report.Backlog{Eligible: 3, OldestEligibleAgeSeconds: 1, OldestUnsentAgeSeconds: 1}
-	headline, message := statusWith(v1alpha1.OrderingTable, flowing)
+	headline, message := statusWith(v1beta1.OrderingTable, flowing)
 	require.NotContains(t, message, "all events wait")
 	require.Equal(t, "Publishing RelaysRunning", headline)
 
@@ -56,9 +56,9 @@ func TestCorrectedTopicNoLongerBlocksTheTable(t *testing.T) {
 		"only the refused event": {OldestUnsentAgeSeconds: 10},
 		"no sample":              nil,
 	} {
-		_, message = statusWith(v1alpha1.OrderingTable, backlog)
+		_, message = statusWith(v1beta1.OrderingTable, backlog)
 		require.Contains(t, message, "all events wait", name)
 	}
-	_, message = statusWith(v1alpha1.OrderingKey, flowing)
+	_, message = statusWith(v1beta1.OrderingKey, flowing)
 	require.Contains(t, message, "ordres")
 }

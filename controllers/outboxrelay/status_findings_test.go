@@ -10,17 +10,17 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-func statusWithFindings(findings ...problem.Code) v1alpha1.OutboxRelayStatus {
+func statusWithFindings(findings ...problem.Code) v1beta1.OutboxRelayStatus {
 	s := runningScope(func(r *report.Report) { r.Findings = findings })
 	s.observation.CurrentPod = "orders-relay-a"
-	return s.status(v1alpha1.OutboxRelayStatus{})
+	return s.status(v1beta1.OutboxRelayStatus{})
 }
 
 func TestCriticalFindingsOfTheAlertMakeTheStateWarning(t *testing.T) {
@@ -51,7 +51,7 @@ func TestUnclaimableRowsLeadTheMessageAndChangeNoStatus(t *testing.T) {
 		// Four more severe warnings would fill the usual list.
 		status := statusWithFindings(problem.SequenceRunsOut, problem.ForeignKeyCascades, problem.DefaultGrants, problem.Unlogged, code)
 		require.Equal(t, "Warning RowsUnclaimable", headlineOf(status))
-		message := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionSchemaValid).Message
+		message := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionSchemaValid).Message
 		require.Regexp(t, "^"+want.beginning+".*"+string(code)+".*Unlogged", message)
 		require.Contains(t, resources.FindExecCommand(message), want.command)
 		require.Equal(t, code == problem.RowsVanish, strings.Contains(message, "while the application writes"), message)
@@ -68,11 +68,11 @@ func TestUnclaimableRowsHideNoOtherReason(t *testing.T) {
 	require.Equal(t, "Warning IndexesMissing", headlineOf(statusWithFindings(problem.RowsVanish, problem.IndexMissing)))
 
 	for condition, reason := range map[string]string{
-		v1alpha1.ConditionTableOwned: conditions.ReasonRivalWaiting, v1alpha1.ConditionAvailable: conditions.ReasonRelaysMissing,
+		v1beta1.ConditionTableOwned: conditions.ReasonRivalWaiting, v1beta1.ConditionAvailable: conditions.ReasonRelaysMissing,
 	} {
 		status := statusWithFindings(problem.RowsVanish)
 		meta.SetStatusCondition(&status.Conditions, metav1.Condition{Type: condition, Status: metav1.ConditionTrue, Reason: reason})
-		problems := conditions.Problems(&v1alpha1.OutboxRelaySpec{}, &status)
+		problems := conditions.Problems(&v1beta1.OutboxRelaySpec{}, &status)
 		require.Len(t, problems, 2)
 		require.Equal(t, []string{reason, "RowsUnclaimable"}, []string{problems[0].Reason, problems[1].Reason})
 	}

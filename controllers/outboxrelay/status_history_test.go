@@ -7,16 +7,16 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 func TestHistoryCoversAnHourEvenly(t *testing.T) {
 	t.Parallel()
-	status := v1alpha1.OutboxRelayStatus{Conditions: []metav1.Condition{{Type: v1alpha1.ConditionBacklogKnown, Status: metav1.ConditionTrue}}}
+	status := v1beta1.OutboxRelayStatus{Conditions: []metav1.Condition{{Type: v1beta1.ConditionBacklogKnown, Status: metav1.ConditionTrue}}}
 	now := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
 	for write := range int64(500) {
 		now = now.Add(20 * time.Second)
-		status.Backlog = &v1alpha1.BacklogStatus{OldestEligibleAgeSeconds: &write, SampledAt: new(metav1.NewTime(now))}
+		status.Backlog = &v1beta1.BacklogStatus{OldestEligibleAgeSeconds: &write, SampledAt: new(metav1.NewTime(now))}
 		status.History = extendedHistory(status, now)
 		require.LessOrEqual(t, len(status.History), maxHistory)
 		if write < maxHistory {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -14,7 +14,7 @@ func TestEventsInDoubtAreTheNewestKnownTotal(t *testing.T) {
 	counted := func(total int64, ageSeconds float64) report.Report {
 		return reporting(func(r *report.Report) { r.Backlog.EventsInDoubt, r.Backlog.AgeSeconds = &total, ageSeconds })
 	}
-	o := outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Delivery = v1alpha1.DeliveryExactlyOnce })
+	o := outbox(func(o *v1beta1.OutboxRelay) { o.Spec.Delivery = v1beta1.DeliveryExactlyOnce })
 	require.Nil(t, scopeWith(o, healthy()).status(o.Status).EventsInDoubt, "only a relay of the previous configuration reports")
 
 	s := scopeWith(o, counted(3, 9), counted(5, 2), healthy())

@@ -6,7 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/lease"
@@ -14,7 +14,7 @@ import (
 
 // setLease fills in status.lease from the relays' latencies. It keeps the last measured times while
 // relays are idle, and restores them from the status after a restart.
-func (s *relayScope) setLease(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setLease(status *v1beta1.OutboxRelayStatus) {
 	if s.state.lease.IsEmpty() {
 		s.state.lease = lease.Restore(s.now, storedTimes(status.Lease))
 	}
@@ -23,7 +23,7 @@ func (s *relayScope) setLease(status *v1alpha1.OutboxRelayStatus) {
 	if !times.AreKnown() {
 		return
 	}
-	status.Lease = &v1alpha1.LeaseStatus{
+	status.Lease = &v1beta1.LeaseStatus{
 		ClaimP99Milliseconds:  inMilliseconds(times.Claim),
 		SendP99Milliseconds:   inMilliseconds(times.Send),
 		SettleP99Milliseconds: inMilliseconds(times.Settle),
@@ -33,9 +33,9 @@ func (s *relayScope) setLease(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *relayScope) setLeaseSafe(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setLeaseSafe(status *v1beta1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionLeaseSafe, value, reason, message)
+		s.set(status, v1beta1.ConditionLeaseSafe, value, reason, message)
 	}
 	chosen := s.relay.Spec.EffectiveLeaseDurationSeconds()
 	switch {
@@ -60,7 +60,7 @@ func slowestTimes(o backlog.Observation) lease.Times {
 	return slowest
 }
 
-func storedTimes(l *v1alpha1.LeaseStatus) lease.Times {
+func storedTimes(l *v1beta1.LeaseStatus) lease.Times {
 	if l == nil {
 		return lease.Times{}
 	}

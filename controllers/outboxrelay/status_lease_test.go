@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -16,9 +16,9 @@ import (
 // A day with two slow minutes changes the condition twice.
 func TestLeaseSafeDoesNotFlap(t *testing.T) {
 	t.Parallel()
-	o := &v1alpha1.OutboxRelay{Spec: v1alpha1.OutboxRelaySpec{LeaseDurationSeconds: 10}}
+	o := &v1beta1.OutboxRelay{Spec: v1beta1.OutboxRelaySpec{LeaseDurationSeconds: 10}}
 	state, now := &relayState{}, time.Now()
-	var current v1alpha1.OutboxRelayStatus
+	var current v1beta1.OutboxRelayStatus
 	var changes []metav1.ConditionStatus
 	reconcileOnce := func(change func(*report.Report)) {
 		now = now.Add(15 * time.Second)
@@ -27,7 +27,7 @@ func TestLeaseSafeDoesNotFlap(t *testing.T) {
 		s := &relayScope{relay: o, now: now, state: state, observation: backlog.Observation{Responses: []backlog.Response{{At: now, Report: r}}}}
 		s.setLease(&current)
 		s.setLeaseSafe(&current)
-		if is := meta.FindStatusCondition(current.Conditions, v1alpha1.ConditionLeaseSafe).Status; len(changes) == 0 || changes[len(changes)-1] != is {
+		if is := meta.FindStatusCondition(current.Conditions, v1beta1.ConditionLeaseSafe).Status; len(changes) == 0 || changes[len(changes)-1] != is {
 			changes = append(changes, is)
 		}
 	}

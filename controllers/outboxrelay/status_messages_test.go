@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -25,14 +25,14 @@ import (
 // fleetOfOne is the cache and the relay that a poller sees.
 type fleetOfOne struct {
 	client.Reader
-	relay  *v1alpha1.OutboxRelay
+	relay  *v1beta1.OutboxRelay
 	served []byte
 }
 
 func (f fleetOfOne) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
 	switch list := list.(type) {
-	case *v1alpha1.OutboxRelayList:
-		list.Items = []v1alpha1.OutboxRelay{*f.relay}
+	case *v1beta1.OutboxRelayList:
+		list.Items = []v1beta1.OutboxRelay{*f.relay}
 	case *corev1.PodList:
 		list.Items = []corev1.Pod{{
 			ObjectMeta: metav1.ObjectMeta{
@@ -68,7 +68,7 @@ func scopeAfterPoll(t *testing.T, r report.Report) *relayScope {
 }
 
 // withEveryDependency starts each name with "new-".
-func withEveryDependency(o *v1alpha1.OutboxRelay) {
+func withEveryDependency(o *v1beta1.OutboxRelay) {
 	const spec = `{"table": "new-table", "topic": "new-topic", "kafka": {"bootstrapServers": ["new-broker:9092"]},
 		"database": {"uriFrom": {"secretKeyRef": {"name": "new-secret", "key": "uri"}}}, "ordering": {"mode": "Key"},
 		"schemaRegistry": {"url": "https://new-registry.invalid"}, "tracing": {"collector": {}},
@@ -79,10 +79,10 @@ func withEveryDependency(o *v1alpha1.OutboxRelay) {
 }
 
 var conditionOfDependency = map[problem.Dependency]string{
-	problem.Database: v1alpha1.ConditionDatabaseReachable, problem.Schema: v1alpha1.ConditionSchemaValid,
-	problem.Ownership: v1alpha1.ConditionTableOwned, problem.Broker: v1alpha1.ConditionBrokerReachable,
-	problem.Registry: v1alpha1.ConditionSchemaRegistryReachable, problem.Collector: v1alpha1.ConditionSpansExported,
-	problem.Notifications: v1alpha1.ConditionNotificationsHeard,
+	problem.Database: v1beta1.ConditionDatabaseReachable, problem.Schema: v1beta1.ConditionSchemaValid,
+	problem.Ownership: v1beta1.ConditionTableOwned, problem.Broker: v1beta1.ConditionBrokerReachable,
+	problem.Registry: v1beta1.ConditionSchemaRegistryReachable, problem.Collector: v1beta1.ConditionSpansExported,
+	problem.Notifications: v1beta1.ConditionNotificationsHeard,
 }
 
 // reportOf is the report of a relay with this problem.
@@ -118,7 +118,7 @@ func reportOf(row problem.Row, details ...string) report.Report {
 func conditionFor(s *relayScope, row problem.Row) metav1.Condition {
 	condition := conditionOfDependency[row.Dependency]
 	if row.Code == problem.RelaysOfBefore {
-		condition = v1alpha1.ConditionReconciling
+		condition = v1beta1.ConditionReconciling
 	}
 	return valueOf(meta.FindStatusCondition(s.status(s.relay.Status).Conditions, condition))
 }
@@ -182,7 +182,7 @@ func TestPreviousRelaysProblemNeverGetsTheNewNames(t *testing.T) {
 			s.observation.Responses[0].IsOutdated = true
 			assert.Equal(t, row.Reason, conditionFor(s, row).Reason, "the problem is not hidden")
 			for _, c := range s.status(s.relay.Status).Conditions {
-				assert.NotEqual(t, v1alpha1.ConditionStalled, c.Type, row.Code)
+				assert.NotEqual(t, v1beta1.ConditionStalled, c.Type, row.Code)
 				if c.Reason != "NotReported" {
 					assert.NotContains(t, c.Message, "new-", "%s in %s", row.Code, c.Type)
 				}
@@ -201,14 +201,14 @@ func TestPreviousRelaysCountWhileTheyPublish(t *testing.T) {
 	}
 	assert.Regexp(t, "^some of the relays: the database user", conditionFor(beside(healthy(), reportOf(denied)), denied).Message)
 	assert.Equal(t, metav1.ConditionTrue, conditionFor(beside(reportOf(missing), healthy()), missing).Status)
-	all := beside(reportOf(missing), reportOf(denied)).status(v1alpha1.OutboxRelayStatus{}).Conditions
+	all := beside(reportOf(missing), reportOf(denied)).status(v1beta1.OutboxRelayStatus{}).Conditions
 	assert.Equal(t, "Ready PermissionDenied", all[0].Type+" "+all[0].Reason)
 	assert.NotContains(t, fmt.Sprint(all), "TableMissing")
 }
 
 func TestJobFailureEndsWithItsSpec(t *testing.T) {
 	t.Parallel()
-	s := scopeWith(outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Provision.Table = &v1alpha1.ProvisionTable{} }))
+	s := scopeWith(outbox(func(o *v1beta1.OutboxRelay) { o.Spec.Provision.Table = &v1beta1.ProvisionTable{} }))
 	s.provisioning = provisioning{status: metav1.ConditionFalse, reason: "ExistingRows"}
 	failed := s.status(s.relay.Status)
 	s.provisioning = provisioning{} // An earlier step fails from here on.

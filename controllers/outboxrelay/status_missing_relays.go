@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 )
@@ -17,7 +17,7 @@ const missingRelayPatience = 5 * time.Minute
 
 // missingRelays says why fewer relays are ready than the operator wants, or returns "". It is
 // silent while another condition explains that. A warning in the stored status outlasts a restart.
-func (s *relayScope) missingRelays(status *v1alpha1.OutboxRelayStatus) string {
+func (s *relayScope) missingRelays(status *v1beta1.OutboxRelayStatus) string {
 	d := s.deployment
 	isShort := d != nil && d.Status.ReadyReplicas > 0 && d.Status.ReadyReplicas < valueOf(d.Spec.Replicas)
 	if !isShort || !isRolledOut(d, s.state.templateGeneration) || len(s.dependencyProblems()) > 0 {
@@ -34,6 +34,6 @@ func (s *relayScope) missingRelays(status *v1alpha1.OutboxRelayStatus) string {
 	return fmt.Sprintf("only %d of %d relays are ready: %s", d.Status.ReadyReplicas, *d.Spec.Replicas, cause)
 }
 
-func areRelaysMissing(status *v1alpha1.OutboxRelayStatus) bool {
-	return valueOf(meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionAvailable)).Reason == conditions.ReasonRelaysMissing
+func areRelaysMissing(status *v1beta1.OutboxRelayStatus) bool {
+	return valueOf(meta.FindStatusCondition(status.Conditions, v1beta1.ConditionAvailable)).Reason == conditions.ReasonRelaysMissing
 }

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -21,7 +21,7 @@ const repartitionWindow = time.Hour
 // setTopic records the topic's last known partition count, and when it grew. It ignores relays with
 // other settings, whose topic may differ. The hash alone does not tell, because it is that of the
 // previous settings while a new spec cannot be rolled out.
-func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setTopic(status *v1beta1.OutboxRelayStatus) {
 	name := s.relay.Spec.EffectiveTopic()
 	if status.Topic != nil && status.Topic.Name != name {
 		status.Topic = nil
@@ -32,7 +32,7 @@ func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 		return
 	}
 	if status.Topic == nil {
-		status.Topic = &v1alpha1.TopicStatus{Name: name, Partitions: &now}
+		status.Topic = &v1beta1.TopicStatus{Name: name, Partitions: &now}
 		return
 	}
 	if before := valueOf(status.Topic.Partitions); now > before && before > 0 {
@@ -75,13 +75,13 @@ func (s *relayScope) isOrderedTableUnblocked() bool {
 
 // setKeyOrderKept reports whether consumers get each key's events in order. They may not if the
 // ordering column does not always increase, or if added partitions have moved keys.
-func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
-	if s.relay.Spec.EffectiveOrderingMode() == v1alpha1.OrderingNone {
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionKeyOrderKept)
+func (s *relayScope) setKeyOrderKept(status *v1beta1.OutboxRelayStatus) {
+	if s.relay.Spec.EffectiveOrderingMode() == v1beta1.OrderingNone {
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionKeyOrderKept)
 		return
 	}
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionKeyOrderKept, value, reason, message)
+		s.set(status, v1beta1.ConditionKeyOrderKept, value, reason, message)
 	}
 	t, schema := status.Topic, schemaHealth(s.observation)
 	isSequenceMistyped := schema.code == problem.ColumnsMistyped && remedies.IsAboutSequence(&s.relay.Spec, schema.details)

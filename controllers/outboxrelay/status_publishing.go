@@ -6,7 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
@@ -14,9 +14,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setPublishing(status *v1beta1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionPublishing, value, reason, message)
+		s.set(status, v1beta1.ConditionPublishing, value, reason, message)
 	}
 	unavailable := s.observation.UnavailableTopics(s.relay.Spec.EffectiveTopic())
 	verdict, isOutdated := s.publishingVerdict()

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
@@ -18,11 +18,11 @@ import (
 )
 
 // setReady sets the condition Ready. It runs last, because it summarizes the other conditions.
-func (s *relayScope) setReady(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setReady(status *v1beta1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionReady, value, reason, message)
+		s.set(status, v1beta1.ConditionReady, value, reason, message)
 	}
-	if stalled := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionStalled); stalled != nil {
+	if stalled := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionStalled); stalled != nil {
 		set(metav1.ConditionFalse, stalled.Reason, stalled.Message)
 		return
 	}
@@ -40,8 +40,8 @@ func (s *relayScope) setReady(status *v1alpha1.OutboxRelayStatus) {
 	switch {
 	case ready:
 		set(metav1.ConditionTrue, conditions.ReasonRelaysRunning, runningMessage(s.deployment))
-	case meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionProvisioned):
-		job := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionProvisioned)
+	case meta.IsStatusConditionFalse(status.Conditions, v1beta1.ConditionProvisioned):
+		job := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionProvisioned)
 		set(metav1.ConditionFalse, job.Reason, job.Message)
 	case s.deployment != nil && arePodsRefused(s.deployment):
 		set(metav1.ConditionFalse, conditions.ReasonPodsRefused, children.PodsRefused(s.deployment))
@@ -53,9 +53,9 @@ func (s *relayScope) setReady(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *relayScope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setAvailable(status *v1beta1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionAvailable, value, reason, message)
+		s.set(status, v1beta1.ConditionAvailable, value, reason, message)
 	}
 	ready := s.deployment != nil && s.deployment.Status.ReadyReplicas > 0
 	switch missing := s.missingRelays(status); {
@@ -75,16 +75,16 @@ func (s *relayScope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *relayScope) setStalled(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setStalled(status *v1beta1.OutboxRelayStatus) {
 	if stalled, ok := errors.AsType[*reconciling.StalledError](s.problem); ok {
-		s.set(status, v1alpha1.ConditionStalled, metav1.ConditionTrue, stalled.Reason, stalled.Message)
+		s.set(status, v1beta1.ConditionStalled, metav1.ConditionTrue, stalled.Reason, stalled.Message)
 		return
 	}
 	if reason, message := s.whyRelaysAreStalled(); reason != "" && !s.relay.Spec.Suspend {
-		s.set(status, v1alpha1.ConditionStalled, metav1.ConditionTrue, reason, message+s.previousRelaysNote())
+		s.set(status, v1beta1.ConditionStalled, metav1.ConditionTrue, reason, message+s.previousRelaysNote())
 		return
 	}
-	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionStalled)
+	meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionStalled)
 }
 
 // misconfiguredGracePeriod is how long a misconfiguration may last before the fleet is Stalled. A
@@ -115,14 +115,14 @@ func (s *relayScope) whyRelaysAreStalled() (reason, message string) {
 	return "", ""
 }
 
-func (s *relayScope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setReconciling(status *v1beta1.OutboxRelayStatus) {
 	set := func(reason, message string) {
-		s.set(status, v1alpha1.ConditionReconciling, metav1.ConditionTrue, reason, message)
+		s.set(status, v1beta1.ConditionReconciling, metav1.ConditionTrue, reason, message)
 	}
 	var waiting *reconciling.WaitingError
 	switch {
-	case meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled):
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionReconciling)
+	case meta.IsStatusConditionTrue(status.Conditions, v1beta1.ConditionStalled):
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionReconciling)
 	case errors.As(s.problem, &waiting):
 		set(waiting.Reason, waiting.Message)
 	case s.problem != nil:
@@ -134,7 +134,7 @@ func (s *relayScope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	case s.waitsForPreviousRelays():
 		set(string(problem.RelaysOfBefore), ownershipMessage(&s.relay.Spec, fleetHealth{code: problem.RelaysOfBefore}))
 	case s.relay.Spec.Suspend || isRolledOut(s.deployment, s.state.templateGeneration):
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionReconciling)
+		meta.RemoveStatusCondition(&status.Conditions, v1beta1.ConditionReconciling)
 	case arePodsRefused(s.deployment):
 		set(conditions.ReasonPodsRefused, children.PodsRefused(s.deployment)+s.previousRelaysNote())
 	default:

@@ -7,17 +7,17 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
 
-func (s *relayScope) setScaling(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setScaling(status *v1beta1.OutboxRelayStatus) {
 	if s.decision.Reason == "" {
 		return // The reconcile ended before the scaling decision.
 	}
 	h := s.state.history
-	status.Scaling = &v1alpha1.ScalingStatus{
+	status.Scaling = &v1beta1.ScalingStatus{
 		DesiredReplicas:     new(s.decision.Desired),
 		RecommendedReplicas: new(s.decision.Recommended),
 		LimitedBy:           string(s.decision.LimitedBy),
@@ -47,9 +47,9 @@ func (s *relayScope) setScaling(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *relayScope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setScalingActive(status *v1beta1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionScalingActive, value, reason, message)
+		s.set(status, v1beta1.ConditionScalingActive, value, reason, message)
 	}
 	switch s.decision.Reason {
 	case "": // The reconcile ended before the scaling decision.
@@ -85,14 +85,14 @@ func (s *relayScope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *relayScope) setScalingLimited(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setScalingLimited(status *v1beta1.OutboxRelayStatus) {
 	switch limit := s.decision.LimitedBy; {
 	case s.decision.Reason == "": // The reconcile ended before the scaling decision.
 	case limit == "":
-		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, conditions.ReasonWithinLimits,
+		s.set(status, v1beta1.ConditionScalingLimited, metav1.ConditionFalse, conditions.ReasonWithinLimits,
 			"no limit applies to the recommended size")
 	default:
-		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionTrue, string(limit),
+		s.set(status, v1beta1.ConditionScalingLimited, metav1.ConditionTrue, string(limit),
 			"a limit overrides the recommended number of relays, which is in status.scaling.recommendedReplicas")
 	}
 }
@@ -102,12 +102,12 @@ const maxHistory = 64
 
 // extendedHistory returns status.history with a new point for now, trimmed to the last hour. One
 // older point stays, because it gives the values at the start of that hour.
-func extendedHistory(status v1alpha1.OutboxRelayStatus, now time.Time) []v1alpha1.HistoryPoint {
-	point := v1alpha1.HistoryPoint{Time: statusTime(now), ReadyReplicas: status.ReadyReplicas}
+func extendedHistory(status v1beta1.OutboxRelayStatus, now time.Time) []v1beta1.HistoryPoint {
+	point := v1beta1.HistoryPoint{Time: statusTime(now), ReadyReplicas: status.ReadyReplicas}
 	if conditions.IsSampled(&status) {
 		point.AgeSeconds, point.PublishedPerMinute = status.Backlog.OldestEligibleAgeSeconds, status.Backlog.PublishedPerMinute
 	}
-	history := slices.DeleteFunc(slices.Clone(status.History), func(p v1alpha1.HistoryPoint) bool { return !p.Time.Before(&point.Time) })
+	history := slices.DeleteFunc(slices.Clone(status.History), func(p v1beta1.HistoryPoint) bool { return !p.Time.Before(&point.Time) })
 	history = append(history, point)
 	for len(history) > 1 && now.Sub(history[1].Time.Time) >= time.Hour {
 		history = history[1:]
@@ -121,7 +121,7 @@ func extendedHistory(status v1alpha1.OutboxRelayStatus, now time.Time) []v1alpha
 
 // densest returns the index of the point whose removal leaves the smallest gap. It is never the
 // first or the last.
-func densest(history []v1alpha1.HistoryPoint) int {
+func densest(history []v1beta1.HistoryPoint) int {
 	gap := func(i int) time.Duration { return history[i+1].Time.Sub(history[i-1].Time.Time) }
 	best := 1
 	for i := 2; i < len(history)-1; i++ {

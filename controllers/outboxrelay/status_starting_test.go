@@ -6,14 +6,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-func describeBacklogKnown(status v1alpha1.OutboxRelayStatus) string {
-	c := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBacklogKnown)
+func describeBacklogKnown(status v1beta1.OutboxRelayStatus) string {
+	c := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionBacklogKnown)
 	return string(c.Status) + " " + c.Reason + ": " + c.Message
 }
 

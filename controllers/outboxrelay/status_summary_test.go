@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -18,7 +18,7 @@ import (
 
 // runningScope has one ready relay of the current template.
 func runningScope(change func(*report.Report), more ...report.Report) *relayScope {
-	s := scopeWith(outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Mapping.Preset = v1alpha1.PresetQueue }), append(more, reporting(change))...)
+	s := scopeWith(outbox(func(o *v1beta1.OutboxRelay) { o.Spec.Mapping.Preset = v1beta1.PresetQueue }), append(more, reporting(change))...)
 	s.policy.TargetBacklogAge = 30 * time.Second
 	s.deployment = &appsv1.Deployment{Status: appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, ReadyReplicas: 1}}
 	return s
@@ -33,7 +33,7 @@ func blocked(failed, blocked int64) func(*report.Report) {
 	}
 }
 
-func headlineOf(status v1alpha1.OutboxRelayStatus) string {
+func headlineOf(status v1beta1.OutboxRelayStatus) string {
 	return status.Summary.State + " " + status.Summary.Reason
 }
 
@@ -49,11 +49,11 @@ func TestSummaryNamesTheStateAndOnlyCurrentNumbers(t *testing.T) {
 		"Outage DatabaseUnreachable": func(r *report.Report) { r.Database.Code, r.Backlog.AgeSeconds = problem.Unreachable, 5 },
 		"NotReady TableMissing":      func(r *report.Report) { r.Schema.Code, r.Backlog.AgeSeconds = problem.TableMissing, 5 },
 	} {
-		status := runningScope(change).status(v1alpha1.OutboxRelayStatus{})
+		status := runningScope(change).status(v1beta1.OutboxRelayStatus{})
 		require.Equal(t, want, headlineOf(status))
 		require.Equal(t, want == "Outage DatabaseUnreachable" || want == "NotReady TableMissing", status.Summary.LagSeconds == nil, want)
 		require.NotNil(t, status.Backlog.OldestEligibleAgeSeconds, "the last known sample stays")
-		require.LessOrEqual(t, len(conditions.Problems(&v1alpha1.OutboxRelaySpec{}, &status)), 1, want)
+		require.LessOrEqual(t, len(conditions.Problems(&v1beta1.OutboxRelaySpec{}, &status)), 1, want)
 	}
 }
 
@@ -62,18 +62,18 @@ func TestEventsThatFlowBesideOtherFailedEventsAreNotBlocked(t *testing.T) {
 	s := runningScope(func(r *report.Report) {
 		r.Backlog.Failed, r.Backlog.Blocked, r.Backlog.OldestUnsentAgeSeconds = 1, 7000, 600
 	})
-	require.Equal(t, "FailedEvents EventsFailed", headlineOf(s.status(v1alpha1.OutboxRelayStatus{})))
+	require.Equal(t, "FailedEvents EventsFailed", headlineOf(s.status(v1beta1.OutboxRelayStatus{})))
 }
 
 func TestBacklogThatDrainsAsPlannedSaysSo(t *testing.T) {
 	t.Parallel()
-	next := func(before v1alpha1.OutboxRelayStatus, age float64, reason scaling.Reason, left time.Duration) v1alpha1.OutboxRelayStatus {
+	next := func(before v1beta1.OutboxRelayStatus, age float64, reason scaling.Reason, left time.Duration) v1beta1.OutboxRelayStatus {
 		s := runningScope(func(r *report.Report) { r.Backlog.OldestEligibleAgeSeconds = age })
 		s.now = time.Date(2026, 3, 1, 13, 0, 0, 0, time.FixedZone("CET", 3600))
 		s.decision, s.drain, s.drains, s.policy.CatchUp = scaling.Decision{Desired: 1, Reason: reason}, left, true, 5*time.Minute
 		return s.status(before)
 	}
-	first := next(v1alpha1.OutboxRelayStatus{}, 136, scaling.CatchingUp, 4*time.Minute)
+	first := next(v1beta1.OutboxRelayStatus{}, 136, scaling.CatchingUp, 4*time.Minute)
 	require.Equal(t, "Behind CatchingUp", headlineOf(first))
 	require.Equal(t, new(int64(240)), first.Summary.DrainSeconds)
 	require.Equal(t, "the backlog drains as planned, and clears at about 12:04:00 UTC", catchingUp(&first).Message)
@@ -98,16 +98,16 @@ func TestCollectorThatRefusesTheLoginIsAWarning(t *testing.T) {
 		problem.OK: "Publishing RelaysRunning", "": "Publishing RelaysRunning", "OfALaterVersion": "Publishing RelaysRunning",
 	} {
 		s := runningScope(func(r *report.Report) { r.Collector = code }, reporting(func(r *report.Report) { r.Collector = problem.OK }))
-		require.Nil(t, meta.FindStatusCondition(s.status(v1alpha1.OutboxRelayStatus{}).Conditions, v1alpha1.ConditionSpansExported))
-		s.relay.Spec.Tracing = &v1alpha1.Tracing{Collector: &v1alpha1.Collector{URL: "https://collector:4318"}}
-		require.Equal(t, want, headlineOf(s.status(v1alpha1.OutboxRelayStatus{})))
+		require.Nil(t, meta.FindStatusCondition(s.status(v1beta1.OutboxRelayStatus{}).Conditions, v1beta1.ConditionSpansExported))
+		s.relay.Spec.Tracing = &v1beta1.Tracing{Collector: &v1beta1.Collector{URL: "https://collector:4318"}}
+		require.Equal(t, want, headlineOf(s.status(v1beta1.OutboxRelayStatus{})))
 	}
 }
 
 func TestRepairsAreWrittenAtOnce(t *testing.T) {
 	t.Parallel()
 	isWritten := func(from, to func(*report.Report)) bool {
-		before := runningScope(from).status(v1alpha1.OutboxRelayStatus{})
+		before := runningScope(from).status(v1beta1.OutboxRelayStatus{})
 		return shouldWriteStatus(before, runningScope(to).status(before), time.Second)
 	}
 	require.True(t, isWritten(blocked(9, 0), blocked(9, 1)))
@@ -123,7 +123,7 @@ func TestLargeRowLimitUsesTheEstimate(t *testing.T) {
 	for estimate, want := range map[int64]string{0: "CountingStops", 49_000: "WithinLimits", 51_000: "TooManyRows"} {
 		s := runningScope(func(r *report.Report) { r.Backlog.Eligible, r.Backlog.EstimatedRows = 10_000, estimate })
 		s.relay.Spec.Backlog.LimitRows = 50_000
-		require.Equal(t, want, meta.FindStatusCondition(s.status(v1alpha1.OutboxRelayStatus{}).Conditions, v1alpha1.ConditionBacklogOverLimit).Reason)
+		require.Equal(t, want, meta.FindStatusCondition(s.status(v1beta1.OutboxRelayStatus{}).Conditions, v1beta1.ConditionBacklogOverLimit).Reason)
 	}
 }
 
@@ -135,7 +135,7 @@ func TestLastingMistakeSetsStalledAndAnOutageDoesNot(t *testing.T) {
 		}, healthy())
 		s.state.specChangedAt, s.deployment.Status.Replicas = s.now.Add(-specAge), 2
 		s.deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionFalse}}
-		c := meta.FindStatusCondition(s.status(v1alpha1.OutboxRelayStatus{}).Conditions, v1alpha1.ConditionStalled)
+		c := meta.FindStatusCondition(s.status(v1beta1.OutboxRelayStatus{}).Conditions, v1beta1.ConditionStalled)
 		if c == nil {
 			return ""
 		}
@@ -151,14 +151,14 @@ func TestLastingMistakeSetsStalledAndAnOutageDoesNot(t *testing.T) {
 
 func TestTableOrderSaysThatAllEventsWait(t *testing.T) {
 	t.Parallel()
-	statusOf := func(onFailed string, change func(*report.Report)) (v1alpha1.OutboxRelayStatus, []conditions.Problem) {
+	statusOf := func(onFailed string, change func(*report.Report)) (v1beta1.OutboxRelayStatus, []conditions.Problem) {
 		s := runningScope(func(r *report.Report) {
 			r.Publishing = report.Publishing{Code: problem.RowsNotServed, Cause: problem.TableBlocked}
 			change(r)
 		})
-		s.relay.Spec.Ordering = v1alpha1.Ordering{Mode: v1alpha1.OrderingTable, OnFailed: onFailed}
+		s.relay.Spec.Ordering = v1beta1.Ordering{Mode: v1beta1.OrderingTable, OnFailed: onFailed}
 		s.policy.TargetBacklogAge = 15 * time.Minute // The relays decide, whatever the target.
-		status := s.status(v1alpha1.OutboxRelayStatus{})
+		status := s.status(v1beta1.OutboxRelayStatus{})
 		return status, conditions.Problems(&s.relay.Spec, &status)
 	}
 	retried := func(failed int64, topics ...report.RefusingTopic) func(*report.Report) {
@@ -182,8 +182,8 @@ func TestTableOrderSaysThatAllEventsWait(t *testing.T) {
 		require.Contains(t, problems[0].Message, "all events wait")
 		require.Contains(t, problems[0].Message, c.names)
 		require.EqualValues(t, 5, *status.Summary.Blocked)
-		require.True(t, meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionPublishing))
-		require.NotNil(t, meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionKeyOrderKept))
+		require.True(t, meta.IsStatusConditionFalse(status.Conditions, v1beta1.ConditionPublishing))
+		require.NotNil(t, meta.FindStatusCondition(status.Conditions, v1beta1.ConditionKeyOrderKept))
 		for _, condition := range status.Conditions {
 			require.NotRegexp(t, "continue|same key|is within the target", condition.Message)
 		}
@@ -202,17 +202,17 @@ func TestTableOrderSaysThatAllEventsWait(t *testing.T) {
 
 func TestMissingIndexIsAWarningAndExplainsFailedStatements(t *testing.T) {
 	t.Parallel()
-	statusOf := func(finding, database problem.Code) v1alpha1.OutboxRelayStatus {
+	statusOf := func(finding, database problem.Code) v1beta1.OutboxRelayStatus {
 		return runningScope(func(r *report.Report) {
 			r.Findings, r.MissingIndexes, r.Database.Code = []problem.Code{finding}, []string{"outbox_shards"}, database
-		}).status(v1alpha1.OutboxRelayStatus{})
+		}).status(v1beta1.OutboxRelayStatus{})
 	}
 	require.Equal(t, "Publishing RelaysRunning", headlineOf(statusOf(problem.OldSnapshot, problem.OK)))
 	require.Equal(t, "Warning MarkUnconfirmed", headlineOf(statusOf(problem.MarkChanged, problem.OK)))
 	for _, finding := range []problem.Code{problem.IndexMissing, problem.IndexInvalid, problem.IndexDifferent} {
 		require.Equal(t, "Warning IndexesMissing", headlineOf(statusOf(finding, problem.OK)))
 		failing := statusOf(finding, problem.DatabaseFailed)
-		require.Contains(t, meta.FindStatusCondition(failing.Conditions, v1alpha1.ConditionDatabaseReachable).Message, "(outbox_shards)")
-		require.True(t, meta.IsStatusConditionTrue(failing.Conditions, v1alpha1.ConditionReady))
+		require.Contains(t, meta.FindStatusCondition(failing.Conditions, v1beta1.ConditionDatabaseReachable).Message, "(outbox_shards)")
+		require.True(t, meta.IsStatusConditionTrue(failing.Conditions, v1beta1.ConditionReady))
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
@@ -23,7 +23,7 @@ const (
 
 // shouldWriteStatus reports whether a status write is due. Conditions and decisions are written at
 // once, large changes of measurements after StepInterval, and the rest with the heartbeat.
-func shouldWriteStatus(before, after v1alpha1.OutboxRelayStatus, sinceWrite time.Duration) bool {
+func shouldWriteStatus(before, after v1beta1.OutboxRelayStatus, sinceWrite time.Duration) bool {
 	replicasChanged := reconciling.Differ(before.Replicas, after.Replicas) || reconciling.Differ(before.ReadyReplicas, after.ReadyReplicas)
 	stateChanged := reconciling.Differ(withoutMeasurements(before), withoutMeasurements(after))
 	replicasSettled := replicasChanged && allOrNoneReady(after)
@@ -41,13 +41,13 @@ func shouldWriteStatus(before, after v1alpha1.OutboxRelayStatus, sinceWrite time
 }
 
 // measurementsChanged reports whether a measurement has changed by more than noise.
-func measurementsChanged(before, after v1alpha1.OutboxRelayStatus) bool {
+func measurementsChanged(before, after v1beta1.OutboxRelayStatus) bool {
 	return startedOrStopped(before, after) ||
 		reconciling.Differ(before.EventsInDoubt, after.EventsInDoubt) ||
 		!slices.EqualFunc(measurements(before), measurements(after), similar)
 }
 
-func withoutMeasurements(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
+func withoutMeasurements(status v1beta1.OutboxRelayStatus) v1beta1.OutboxRelayStatus {
 	s := *status.DeepCopy()
 	s.Replicas, s.ReadyReplicas, s.Backlog, s.Lease, s.EventsInDoubt = nil, nil, nil, nil, nil
 	s.SpareReplicas = 0
@@ -72,7 +72,7 @@ func withoutMeasurements(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelay
 
 // allOrNoneReady reports whether all desired relays are ready, or none is. Users and scripts wait
 // for these two states.
-func allOrNoneReady(s v1alpha1.OutboxRelayStatus) bool {
+func allOrNoneReady(s v1beta1.OutboxRelayStatus) bool {
 	ready := valueOf(s.ReadyReplicas)
 	areAllReady := ready == valueOf(valueOf(s.Scaling).DesiredReplicas) && ready == valueOf(s.Replicas)
 	return ready == 0 || areAllReady
@@ -81,14 +81,14 @@ func allOrNoneReady(s v1alpha1.OutboxRelayStatus) bool {
 // recommendationChanged reports whether the scaling reason or the size recommended in mode Manual
 // has changed, or the recommended lease has grown. Users act on these values, so even a small
 // change is written.
-func recommendationChanged(before, after v1alpha1.OutboxRelayStatus) bool {
+func recommendationChanged(before, after v1beta1.OutboxRelayStatus) bool {
 	was, is := valueOf(before.Scaling), valueOf(after.Scaling)
 	advisesOtherSize := is.Reason == string(scaling.Manual) && reconciling.Differ(was.RecommendedReplicas, is.RecommendedReplicas)
 	advisesLongerLease := valueOf(valueOf(after.Lease).ShortestSafeSeconds) > valueOf(valueOf(before.Lease).ShortestSafeSeconds)
 	return was.Reason != is.Reason || advisesOtherSize || advisesLongerLease
 }
 
-func startedOrStopped(before, after v1alpha1.OutboxRelayStatus) bool {
+func startedOrStopped(before, after v1beta1.OutboxRelayStatus) bool {
 	was, is := valueOf(valueOf(before.Backlog).PublishedPerMinute), valueOf(valueOf(after.Backlog).PublishedPerMinute)
 	hasStarted := was == 0 && is > floorFromIdle
 	hasStopped := was > 0 && is == 0
@@ -97,7 +97,7 @@ func startedOrStopped(before, after v1alpha1.OutboxRelayStatus) bool {
 
 // blockingChanged reports whether events have become blocked or unblocked, or a user has repaired
 // FAILED events. A repair shows as fewer FAILED events, or fewer events blocked by them.
-func blockingChanged(before, after v1alpha1.OutboxRelayStatus) bool {
+func blockingChanged(before, after v1beta1.OutboxRelayStatus) bool {
 	was, is := valueOf(before.Backlog), valueOf(after.Backlog)
 	wasBlocked, isBlocked := valueOf(was.Blocked) != 0, valueOf(is.Blocked) != 0
 	hasFewerFailed := valueOf(is.Failed) < valueOf(was.Failed)
@@ -111,7 +111,7 @@ type measurement struct {
 	floor int64
 }
 
-func measurements(s v1alpha1.OutboxRelayStatus) (all []measurement) {
+func measurements(s v1beta1.OutboxRelayStatus) (all []measurement) {
 	add := func(floor int64, values ...*int64) {
 		for _, value := range values {
 			all = append(all, measurement{value, floor})

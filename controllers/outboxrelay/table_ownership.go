@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
@@ -55,7 +55,7 @@ func (r *reconciler) findTableOwner(ctx context.Context, s *relayScope) error {
 	}
 	slices.Sort(tags)
 	for _, tag := range slices.Compact(tags) {
-		var list v1alpha1.OutboxRelayList
+		var list v1beta1.OutboxRelayList
 		err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace),
 			client.MatchingFields{tagIndex: tag}, client.UnsafeDisableDeepCopy)
 		if err != nil {
@@ -90,7 +90,7 @@ func (s *relayScope) tableState() scaling.TableState {
 	}
 }
 
-func ownershipMessage(spec *v1alpha1.OutboxRelaySpec, h fleetHealth) string {
+func ownershipMessage(spec *v1beta1.OutboxRelaySpec, h fleetHealth) string {
 	return h.message(spec, problem.Ownership.Row(h.code))
 }
 
@@ -99,9 +99,9 @@ func (s *relayScope) refusalMessage() string {
 	return remedies.Refusal(&s.relay.Spec, client.ObjectKeyFromObject(s.relay).String(), refusal)
 }
 
-func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setTableOwned(status *v1beta1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionTableOwned, value, reason, message)
+		s.set(status, v1beta1.ConditionTableOwned, value, reason, message)
 	}
 	spec, seen := &s.relay.Spec, s.observation.Ownership(problem.OK)
 	table, isUnprotected := "table "+remedies.TableName(spec), spec.Destination.IsProtected() && !s.isProtectionInEffect()
@@ -112,10 +112,10 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	switch {
 	case h.code == problem.TableOwnedBy || h.code == problem.DestinationProtected:
 		set(metav1.ConditionFalse, string(h.code), ownershipMessage(spec, h))
-	case spec.Database.Pooling == v1alpha1.PoolingTransaction && isUnprotected:
+	case spec.Database.Pooling == v1beta1.PoolingTransaction && isUnprotected:
 		set(metav1.ConditionUnknown, conditions.ReasonDestinationUnprotected,
 			"the destination of "+table+" is not protected: "+s.protectionAdvice())
-	case spec.Database.Pooling == v1alpha1.PoolingTransaction:
+	case spec.Database.Pooling == v1beta1.PoolingTransaction:
 		set(metav1.ConditionUnknown, conditions.ReasonNotProven, "relays cannot lock "+table+
 			" through a pooler in transaction mode: make sure that no other fleet uses it")
 	case h.code == problem.Unchecked:

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -22,7 +22,7 @@ func TestStandbySizeSurvivesMissingReports(t *testing.T) {
 	require.EqualValues(t, 3, scopeWith(o).caps(Limits{}).Apply(three).Desired, "a new fleet")
 	d := scopeWith(o, withTable(problem.TableOwnedBy)).caps(Limits{}).Apply(three)
 	require.EqualValues(t, 1, d.Desired)
-	o.Status.Scaling = &v1alpha1.ScalingStatus{LimitedBy: string(d.LimitedBy)}
+	o.Status.Scaling = &v1beta1.ScalingStatus{LimitedBy: string(d.LimitedBy)}
 	require.EqualValues(t, 1, scopeWith(o).caps(Limits{}).Apply(three).Desired, "no answer")
 	require.EqualValues(t, 1, scopeWith(o, withTable(problem.Unchecked)).caps(Limits{}).Apply(three).Desired)
 	require.EqualValues(t, 1, scopeWith(o, withTable(problem.Unreachable)).caps(Limits{}).Apply(three).Desired)

@@ -11,7 +11,7 @@ import (
 	applyappsv1 "k8s.io/client-go/applyconfigurations/apps/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/namespaces"
@@ -39,14 +39,14 @@ func (r *reconciler) mayRollOut(ctx context.Context, s *relayScope, wanted *appl
 	if err != nil {
 		return false, err
 	}
-	spec, err := children.HashOf(podRelevantSpec(&s.relay.Spec))
+	annotations := s.deploymentAnnotations()
+	spec, err := podSpecHash(&s.relay.Spec, annotations[annotationSpec])
 	if err != nil {
 		return false, err
 	}
 	next := map[string]string{annotationSpec: spec, resources.AnnotationTemplate: template}
 	s.upgrade = upgrades.Fleet{Name: client.ObjectKeyFromObject(s.relay), Healthy: s.isHealthy()}
 	if s.deployment != nil {
-		annotations := s.deploymentAnnotations()
 		begun, _ := time.Parse(time.RFC3339, annotations[annotationUpgraded]) // An invalid time counts as never.
 		if begun.After(s.now) {
 			begun = s.now
@@ -54,7 +54,7 @@ func (r *reconciler) mayRollOut(ctx context.Context, s *relayScope, wanted *appl
 		switch {
 		case annotations[resources.AnnotationTemplate] == template:
 			s.upgrade.StartedAt = begun
-		case s.changedByUser(annotations[annotationSpec], spec) || valueOf(s.deployment.Spec.Replicas) == 0:
+		case annotations[annotationSpec] != spec || valueOf(s.deployment.Spec.Replicas) == 0:
 		case !resources.IsCreatedFor(s.relay, s.deployment.Spec.Template.Labels): // Adopted relays do not report to this resource.
 		default:
 			s.upgrade.Waiting, s.upgrade.StartedAt = true, begun
@@ -74,30 +74,20 @@ func (r *reconciler) mayRollOut(ctx context.Context, s *relayScope, wanted *appl
 // deploymentAnnotations returns the Deployment's annotations. It prefers those that were applied
 // last, because the cache may be behind and users can edit annotations.
 func (s *relayScope) deploymentAnnotations() map[string]string {
-	if s.state.annotations != nil {
+	if s.state.annotations != nil || s.deployment == nil {
 		return s.state.annotations
 	}
 	return s.deployment.Annotations
 }
 
-// changedByUser reports whether the part of the spec that affects pods has changed since the
-// Deployment was applied. It compares hashes of that part. For a Deployment without a hash, it
-// compares generations, so any change of the spec counts.
-func (s *relayScope) changedByUser(before, now string) bool {
-	if before == "" {
-		return s.relay.Status.ObservedGeneration != s.relay.Generation
-	}
-	return before != now
-}
-
 // podRelevantSpec drops the fields that do not affect pods. If such a field is forgotten here, the
 // only harm is that editing it lets a pending upgrade skip the queue.
-func podRelevantSpec(spec *v1alpha1.OutboxRelaySpec) v1alpha1.OutboxRelaySpec {
+func podRelevantSpec(spec *v1beta1.OutboxRelaySpec) v1beta1.OutboxRelaySpec {
 	part := *spec
-	part.Replicas, part.Suspend, part.Provision = nil, false, v1alpha1.Provision{}
-	part.Scaling, part.Backlog = v1alpha1.Scaling{}, v1alpha1.BacklogLimits{}
-	part.PodMonitor, part.NetworkPolicy = v1alpha1.PodMonitor{}, v1alpha1.NetworkPolicy{}
-	part.Pod, part.CommonMetadata = resources.PodOverrides(spec), v1alpha1.CommonMetadata{}
+	part.Replicas, part.Suspend, part.Provision = nil, false, v1beta1.Provision{}
+	part.Scaling, part.Backlog = v1beta1.Scaling{}, v1beta1.BacklogLimits{}
+	part.PodMonitor, part.NetworkPolicy = v1beta1.PodMonitor{}, v1beta1.NetworkPolicy{}
+	part.Pod, part.CommonMetadata = resources.PodOverrides(spec), v1beta1.CommonMetadata{}
 	return part
 }
 
@@ -146,7 +136,7 @@ func (r *reconciler) checkImage(_ context.Context, s *relayScope) error {
 // fleetsIn lists the fleets in the namespaces that this operator owns.
 func fleetsIn(reader client.Reader, namespaceOwner *namespaces.Owner) func(context.Context) ([]types.NamespacedName, error) {
 	return func(ctx context.Context) (names []types.NamespacedName, err error) {
-		var list v1alpha1.OutboxRelayList
+		var list v1beta1.OutboxRelayList
 		if err := reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 			return nil, fmt.Errorf("list resources: %w", err)
 		}

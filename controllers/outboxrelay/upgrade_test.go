@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/controllers/upgrades"
 )
@@ -21,7 +21,7 @@ func TestStaleDeploymentIsNotQueuedAgain(t *testing.T) {
 	t.Parallel()
 	noFleets := func(context.Context) ([]types.NamespacedName, error) { return nil, nil }
 	r := &reconciler{upgrades: upgrades.NewQueue(1, noFleets)}
-	relay := &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders"}}
+	relay := &v1beta1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders"}}
 	stale := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{Generation: 1}, Spec: appsv1.DeploymentSpec{Replicas: new(int32(1))},
 	}
@@ -58,7 +58,7 @@ func TestEditedAnnotationCannotBlockUpgrades(t *testing.T) {
 			t.Parallel()
 			noFleets := func(context.Context) ([]types.NamespacedName, error) { return nil, nil }
 			r := &reconciler{upgrades: upgrades.NewQueue(1, noFleets)}
-			relay := &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Namespace: "theirs", Name: "broken"}}
+			relay := &v1beta1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Namespace: "theirs", Name: "broken"}}
 			deployment := &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Replicas: new(int32(1))}}
 			state := &relayState{}
 			reconcileOnce := func(now time.Time) {

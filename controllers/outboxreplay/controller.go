@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/namespaces"
@@ -52,12 +52,12 @@ type reconciler struct {
 
 // replayScope holds the inputs and results of one reconcile of an OutboxReplay.
 type replayScope struct {
-	replay *v1alpha1.OutboxReplay
+	replay *v1beta1.OutboxReplay
 	state  *replayState
 	now    time.Time
 	// relay is the replay's OutboxRelay. It is nil if that is missing, or unusable because of
 	// relayProblem.
-	relay        *v1alpha1.OutboxRelay
+	relay        *v1beta1.OutboxRelay
 	relayProblem *reconciling.StalledError
 	// job is nil until it exists.
 	job *batchv1.Job
@@ -84,7 +84,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.states.Forget(request.NamespacedName)
 		return reconcile.Result{RequeueAfter: namespaces.RetryInterval, Priority: new(0)}, err
 	}
-	var replay v1alpha1.OutboxReplay
+	var replay v1beta1.OutboxReplay
 	if err := r.client.Get(ctx, request.NamespacedName, &replay); err != nil {
 		if apierrors.IsNotFound(err) {
 			r.states.Forget(request.NamespacedName)
@@ -127,14 +127,14 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 }
 
 // isSpecFulfilled reports whether the dry run or replay of the current spec has succeeded.
-func isSpecFulfilled(replay *v1alpha1.OutboxReplay) bool {
-	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1alpha1.ConditionReady) &&
+func isSpecFulfilled(replay *v1beta1.OutboxReplay) bool {
+	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1beta1.ConditionReady) &&
 		replay.Status.ObservedGeneration == replay.Generation
 }
 
 // isDone reports whether the replay itself has completed. Later changes of the spec have no effect.
-func isDone(replay *v1alpha1.OutboxReplay) bool {
-	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1alpha1.ConditionComplete)
+func isDone(replay *v1beta1.OutboxReplay) bool {
+	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1beta1.ConditionComplete)
 }
 
 // result decides when to reconcile again. It requeues at the poll interval while the Job runs,
@@ -161,7 +161,7 @@ func (s *replayScope) result(interval time.Duration) (reconcile.Result, error) {
 }
 
 func (r *reconciler) findRelay(ctx context.Context, s *replayScope) error {
-	var relay v1alpha1.OutboxRelay
+	var relay v1beta1.OutboxRelay
 	err := r.client.Get(ctx, types.NamespacedName{Namespace: s.replay.Namespace, Name: s.replay.Spec.Relay.Name}, &relay)
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get the relay: %w", err)
@@ -179,7 +179,7 @@ const retryOutdated = time.Second
 
 // reportStalled reports a problem that keeps a reconcile from starting. A completed replay gets
 // only an event, because it would run again if its conditions were replaced.
-func (r *reconciler) reportStalled(ctx context.Context, replay *v1alpha1.OutboxReplay, problem *reconciling.StalledError) error {
+func (r *reconciler) reportStalled(ctx context.Context, replay *v1beta1.OutboxReplay, problem *reconciling.StalledError) error {
 	if isDone(replay) {
 		r.events.Eventf(replay, nil, corev1.EventTypeWarning, problem.Reason, "Reconcile", "%s", problem.Message)
 		return nil

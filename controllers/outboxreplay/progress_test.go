@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -24,7 +24,7 @@ func TestHangingPodsDoNotBlockOtherReplays(t *testing.T) {
 	t.Parallel()
 	reader := hangingReader{make(chan struct{})}
 	r := &reconciler{reader: reader, polls: make(chan struct{}, 1)}
-	s := &replayScope{replay: &v1alpha1.OutboxReplay{}}
+	s := &replayScope{replay: &v1beta1.OutboxReplay{}}
 	pod := &corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIP: "10.1.0.1"}}
 	ctx, giveUp := context.WithCancel(t.Context())
 	ended := make(chan struct{})

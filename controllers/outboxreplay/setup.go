@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 )
@@ -26,7 +26,7 @@ func Add(m manager.Manager, o reconciling.Options, forbidCloudRoles bool) error 
 	}
 	err := builder.ControllerManagedBy(m).
 		Named("outboxreplay").
-		For(&v1alpha1.OutboxReplay{}, builder.WithPredicates(reconciling.SpecChanged())).
+		For(&v1beta1.OutboxReplay{}, builder.WithPredicates(reconciling.SpecChanged())).
 		Owns(&batchv1.Job{}).
 		WithOptions(o.Controller()).
 		Complete(r)

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -61,7 +61,7 @@ func (r *reconciler) removeHeldJobs(ctx context.Context, s *replayScope) error {
 	return nil
 }
 
-func (r *reconciler) removeHeldJob(ctx context.Context, replay *v1alpha1.OutboxReplay, name string) error {
+func (r *reconciler) removeHeldJob(ctx context.Context, replay *v1beta1.OutboxReplay, name string) error {
 	var job batchv1.Job
 	err := r.client.Get(ctx, client.ObjectKey{Namespace: replay.Namespace, Name: name}, &job)
 	if err != nil || !metav1.IsControlledBy(&job, replay) {

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
@@ -80,7 +80,7 @@ func (s *replayScope) summary() summary {
 	}
 }
 
-func successSummary(spec v1alpha1.OutboxReplaySpec) summary {
+func successSummary(spec v1beta1.OutboxReplaySpec) summary {
 	switch {
 	case spec.Execute && spec.MarkFailed:
 		return summary{phaseComplete, conditions.ReasonMarkedFailed, "status.marked says how many waiting rows have become FAILED: " +
@@ -184,7 +184,7 @@ func (r *reconciler) writeStatus(ctx context.Context, s *replayScope) error {
 	return nil
 }
 
-func (s *replayScope) status() v1alpha1.OutboxReplayStatus {
+func (s *replayScope) status() v1beta1.OutboxReplayStatus {
 	status := *s.replay.Status.DeepCopy()
 	if !reconciling.IsRetried(s.problem) {
 		status.ObservedGeneration = s.replay.Generation
@@ -200,7 +200,7 @@ func (s *replayScope) status() v1alpha1.OutboxReplayStatus {
 
 // setNumbers copies the replay's counts and times into the status. It keeps the last known numbers
 // if there is no recent report.
-func (s *replayScope) setNumbers(status *v1alpha1.OutboxReplayStatus) {
+func (s *replayScope) setNumbers(status *v1beta1.OutboxReplayStatus) {
 	if p := s.progress; p != nil {
 		status.Selected, status.Skipped = cmp.Or(p.Selected, status.Selected), cmp.Or(p.Skipped, status.Skipped)
 		status.FailedAgain, status.Pending = cmp.Or(p.FailedAgain, status.FailedAgain), cmp.Or(p.Pending, status.Pending)
@@ -240,7 +240,7 @@ func endOf(job *batchv1.Job, now time.Time) *metav1.Time {
 	return new(metav1.NewTime(now))
 }
 
-func (s *replayScope) setConditions(status *v1alpha1.OutboxReplayStatus, v summary) {
+func (s *replayScope) setConditions(status *v1beta1.OutboxReplayStatus, v summary) {
 	set := func(condition string, value bool) {
 		state := metav1.ConditionFalse
 		if value {
@@ -251,10 +251,10 @@ func (s *replayScope) setConditions(status *v1alpha1.OutboxReplayStatus, v summa
 			ObservedGeneration: s.replay.Generation, LastTransitionTime: metav1.NewTime(s.now),
 		})
 	}
-	set(v1alpha1.ConditionReady, v.phase == phaseDryRunDone || v.phase == phaseComplete)
-	set(v1alpha1.ConditionComplete, v.phase == phaseComplete)
+	set(v1beta1.ConditionReady, v.phase == phaseDryRunDone || v.phase == phaseComplete)
+	set(v1beta1.ConditionComplete, v.phase == phaseComplete)
 	for condition, holds := range map[string]bool{
-		v1alpha1.ConditionReconciling: v.phase == phaseProgressing, v1alpha1.ConditionStalled: v.phase == phaseStalled,
+		v1beta1.ConditionReconciling: v.phase == phaseProgressing, v1beta1.ConditionStalled: v.phase == phaseStalled,
 	} {
 		if holds {
 			set(condition, true)
@@ -265,9 +265,9 @@ func (s *replayScope) setConditions(status *v1alpha1.OutboxReplayStatus, v summa
 }
 
 // changedReady returns the condition Ready if it is new or has a new reason, and otherwise nil.
-func changedReady(before, after v1alpha1.OutboxReplayStatus) *metav1.Condition {
-	was := meta.FindStatusCondition(before.Conditions, v1alpha1.ConditionReady)
-	now := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionReady)
+func changedReady(before, after v1beta1.OutboxReplayStatus) *metav1.Condition {
+	was := meta.FindStatusCondition(before.Conditions, v1beta1.ConditionReady)
+	now := meta.FindStatusCondition(after.Conditions, v1beta1.ConditionReady)
 	if was != nil && now != nil && was.Reason == now.Reason {
 		return nil
 	}
@@ -275,7 +275,7 @@ func changedReady(before, after v1alpha1.OutboxReplayStatus) *metav1.Condition {
 }
 
 // recordEvents records an event when a replay starts, ends or becomes Stalled.
-func (r *reconciler) recordEvents(replay *v1alpha1.OutboxReplay, before, after v1alpha1.OutboxReplayStatus) {
+func (r *reconciler) recordEvents(replay *v1beta1.OutboxReplay, before, after v1beta1.OutboxReplayStatus) {
 	now := changedReady(before, after)
 	if now == nil {
 		return
@@ -283,7 +283,7 @@ func (r *reconciler) recordEvents(replay *v1alpha1.OutboxReplay, before, after v
 	hasJustStarted := before.StartedAt == nil && after.StartedAt != nil
 	hasCompleted := now.Status == metav1.ConditionTrue
 	switch {
-	case meta.IsStatusConditionTrue(after.Conditions, v1alpha1.ConditionStalled):
+	case meta.IsStatusConditionTrue(after.Conditions, v1beta1.ConditionStalled):
 		r.events.Eventf(replay, nil, corev1.EventTypeWarning, now.Reason, "Replay", "%s", now.Message)
 	case hasCompleted || now.Reason == conditions.ReasonSuspended || hasJustStarted:
 		r.events.Eventf(replay, nil, corev1.EventTypeNormal, now.Reason, "Replay", "%s", now.Message)
@@ -292,8 +292,8 @@ func (r *reconciler) recordEvents(replay *v1alpha1.OutboxReplay, before, after v
 
 // shouldWriteStatus reports whether a status write is due. Conditions are written at once, large
 // changes of the counts after StepInterval, and the rest with the heartbeat.
-func shouldWriteStatus(before, after v1alpha1.OutboxReplayStatus, sinceWrite time.Duration) bool {
-	withoutCounts := func(s v1alpha1.OutboxReplayStatus) v1alpha1.OutboxReplayStatus {
+func shouldWriteStatus(before, after v1beta1.OutboxReplayStatus, sinceWrite time.Duration) bool {
+	withoutCounts := func(s v1beta1.OutboxReplayStatus) v1beta1.OutboxReplayStatus {
 		if s.Selected != nil {
 			s.Selected = new(int64(0)) // The first count is written at once.
 		}
@@ -317,7 +317,7 @@ func shouldWriteStatus(before, after v1alpha1.OutboxReplayStatus, sinceWrite tim
 
 // logStep logs a line when the reason of Ready changes. The other conditions always have the same
 // reason, so they are not logged.
-func logStep(ctx context.Context, before, after v1alpha1.OutboxReplayStatus) {
+func logStep(ctx context.Context, before, after v1beta1.OutboxReplayStatus) {
 	now := changedReady(before, after)
 	if now == nil {
 		return

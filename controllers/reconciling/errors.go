@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/decoding"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -81,11 +81,11 @@ func StalledResult(err error) (reconcile.Result, error) {
 // starting.
 func StalledConditions(object client.Object, problem *StalledError) []metav1.Condition {
 	ready := metav1.Condition{
-		Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: problem.Reason, Message: problem.Message,
+		Type: v1beta1.ConditionReady, Status: metav1.ConditionFalse, Reason: problem.Reason, Message: problem.Message,
 		ObservedGeneration: object.GetGeneration(), LastTransitionTime: metav1.Now(),
 	}
 	stalled := ready
-	stalled.Type, stalled.Status = v1alpha1.ConditionStalled, metav1.ConditionTrue
+	stalled.Type, stalled.Status = v1beta1.ConditionStalled, metav1.ConditionTrue
 	return []metav1.Condition{ready, stalled}
 }
 
@@ -95,7 +95,7 @@ func WriteStalled(
 	ctx context.Context, c client.Client, recorder events.EventRecorder,
 	object client.Object, current []metav1.Condition, problem *StalledError,
 ) error {
-	was := meta.FindStatusCondition(current, v1alpha1.ConditionStalled)
+	was := meta.FindStatusCondition(current, v1beta1.ConditionStalled)
 	isAlreadyWritten := was != nil && was.Message == problem.Message && was.ObservedGeneration == object.GetGeneration()
 	if isAlreadyWritten {
 		return nil
@@ -108,8 +108,8 @@ func WriteStalled(
 	if len(current) == 0 { // The status is missing or undecodable.
 		patch = append(patch, set("/status", struct{}{}))
 	}
-	if _, isFleet := object.(*v1alpha1.OutboxRelay); isFleet {
-		patch = append(patch, set("/status/summary", v1alpha1.Summary{State: string(conditions.Stalled), Reason: problem.Reason}))
+	if _, isFleet := object.(*v1beta1.OutboxRelay); isFleet {
+		patch = append(patch, set("/status/summary", v1beta1.Summary{State: string(conditions.Stalled), Reason: problem.Reason}))
 	}
 	data, err := json.Marshal(append(patch,
 		set("/status/observedGeneration", object.GetGeneration()), set("/status/conditions", StalledConditions(object, problem))))

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // adviceBySpec has the messages whose advice depends on the spec, for example on the kind of login.
 // A function returns "" to fall back on the problem's standard message.
-var adviceBySpec = map[problem.Dependency]map[problem.Code]func(spec *v1alpha1.OutboxRelaySpec, details []string) string{
+var adviceBySpec = map[problem.Dependency]map[problem.Code]func(spec *v1beta1.OutboxRelaySpec, details []string) string{
 	problem.Database: {
 		problem.CredentialsMissing:   databaseCredentialsMissing,
 		problem.CredentialsInvalid:   databaseCredentialsInvalid,
@@ -33,7 +33,7 @@ var adviceBySpec = map[problem.Dependency]map[problem.Code]func(spec *v1alpha1.O
 	},
 }
 
-func databaseCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func databaseCredentialsMissing(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	all := databaseSources(spec)
 	if len(all) == 1 && spec.Database.Host == "" {
 		details = []string{problem.DetailURI}
@@ -45,7 +45,7 @@ func databaseCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string
 	return fmt.Sprintf("%s is missing: create it, or correct %s", strings.Join(objects, " and "), strings.Join(fields, " and "))
 }
 
-func databaseCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func databaseCredentialsInvalid(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	for _, detail := range details {
 		if name, ok := strings.CutPrefix(detail, problem.DetailParameterPrefix); ok {
 			return "parameter " + name + " of the URI in " + uriSource(spec) + " cannot be used: " + parameterRemedy(spec, name)
@@ -75,33 +75,33 @@ var parameterRemedies = map[string]string{
 const sessionRemedy = "claims by shard need a session: " +
 	"connect directly or through a pooler in session mode, or use a preset with a status column"
 
-func parameterRemedy(spec *v1alpha1.OutboxRelaySpec, name string) string {
+func parameterRemedy(spec *v1beta1.OutboxRelaySpec, name string) string {
 	if name == "pgbouncer" && spec.ByShard() {
 		return "remove it; " + sessionRemedy
 	}
 	return cmp.Or(parameterRemedies[name], "correct or remove it")
 }
 
-func cleartextPasswordWithoutTLS(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-	if spec.Database.TLS.Mode != v1alpha1.TLSDisable {
+func cleartextPasswordWithoutTLS(spec *v1beta1.OutboxRelaySpec, _ []string) string {
+	if spec.Database.TLS.Mode != v1beta1.TLSDisable {
 		return ""
 	}
 	return "the database asks for a cleartext password: set spec.database.tls.mode to VerifyFull, or let the database ask for scram-sha-256"
 }
 
-func databaseTLSFailed(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+func databaseTLSFailed(spec *v1beta1.OutboxRelaySpec, _ []string) string {
 	text := "the database's certificate is not accepted, or the server does not offer TLS: check spec.database.tls and " +
 		cmp.Or(certificateObject(spec.Database.TLS.CAFrom), "name its CA in spec.database.tls.caFrom")
 	mode := spec.Database.TLS.Mode
 	usesURI := spec.Database.Host == ""
-	isWeakerMode := mode != "" && mode != v1alpha1.TLSVerifyFull
+	isWeakerMode := mode != "" && mode != v1beta1.TLSVerifyFull
 	if usesURI && isWeakerMode {
 		text += "; a stricter sslmode in the URI overrides mode " + string(mode)
 	}
 	return text
 }
 
-func databaseRefusesLogin(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+func databaseRefusesLogin(spec *v1beta1.OutboxRelaySpec, _ []string) string {
 	switch identity := spec.Database.Identity; {
 	case identity == nil:
 	case identity.Azure != nil:
@@ -120,7 +120,7 @@ func databaseRefusesLogin(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 	return "the database refuses user or password: correct them in " + strings.Join(objects, " and ")
 }
 
-func shardsNeedSession(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+func shardsNeedSession(spec *v1beta1.OutboxRelaySpec, _ []string) string {
 	if !spec.ByShard() {
 		return ""
 	}
@@ -128,7 +128,7 @@ func shardsNeedSession(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 }
 
 // missingColumns has the advice for a fleet whose table a provisioning Job prepares.
-func missingColumns(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func missingColumns(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	switch {
 	case slices.Contains(details, problem.DetailRecordUnmapped):
 		return unmappedRecord(spec, details)
@@ -141,7 +141,7 @@ func missingColumns(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 
 // unmappedRecord explains why nothing adds a column that the application may fill under another
 // name.
-func unmappedRecord(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func unmappedRecord(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	var roles, fields, candidates []string
 	camelCase := strings.NewReplacer("_at", "At", "_type", "Type", "_until", "Until")
 	for _, detail := range details {
@@ -157,9 +157,9 @@ func unmappedRecord(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 		TableName(spec), columnList(columnNames(spec, roles)), columnList(candidates), columnList(fields))
 }
 
-func mistypedSequenceOrFilter(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func mistypedSequenceOrFilter(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	switch {
-	case IsAboutSequence(spec, details) && spec.EffectiveOrderingMode() == v1alpha1.OrderingNone:
+	case IsAboutSequence(spec, details) && spec.EffectiveOrderingMode() == v1beta1.OrderingNone:
 		return "claims by shard need a NOT NULL integer column in table " + TableName(spec) +
 			" that increases with every insert: relayfleet schema check says what to change"
 	case IsAboutSequence(spec, details):
@@ -173,7 +173,7 @@ func mistypedSequenceOrFilter(spec *v1alpha1.OutboxRelaySpec, details []string) 
 	return ""
 }
 
-func unreadableSequence(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func unreadableSequence(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	if !IsAboutSequence(spec, details) {
 		return ""
 	}
@@ -183,12 +183,12 @@ func unreadableSequence(spec *v1alpha1.OutboxRelaySpec, details []string) string
 
 // IsAboutSequence reports whether the details name the column that orders the events of a key or
 // shard.
-func IsAboutSequence(spec *v1alpha1.OutboxRelaySpec, details []string) bool {
-	needsSequence := spec.ByShard() || spec.Ordering.Mode == v1alpha1.OrderingKey
+func IsAboutSequence(spec *v1beta1.OutboxRelaySpec, details []string) bool {
+	needsSequence := spec.ByShard() || spec.Ordering.Mode == v1beta1.OrderingKey
 	return needsSequence && slices.Equal(withoutServed(details), []string{"sequence"})
 }
 
-func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func brokerCredentialsMissing(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	objects, fields := lookupSources(brokerSources(spec), details)
 	if len(objects) == 0 {
 		return "the broker's credentials are missing: create the objects that spec.kafka names"
@@ -196,7 +196,7 @@ func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) 
 	return fmt.Sprintf("%s is missing: create it, or correct %s", strings.Join(objects, " and "), strings.Join(fields, " and "))
 }
 
-func brokerCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func brokerCredentialsInvalid(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	objects, _ := lookupSources(brokerSources(spec), details)
 	if len(objects) == 0 {
 		return "the broker's credentials cannot be read: correct the objects that spec.kafka names"
@@ -207,7 +207,7 @@ func brokerCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string) 
 	return strings.Join(objects, " and ") + " cannot be read: certificates and keys are PEM and belong together, passwords are text"
 }
 
-func brokerRefusesLogin(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func brokerRefusesLogin(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	if objects, _ := lookupSources(brokerSources(spec), details); len(objects) > 0 {
 		return "the token endpoint refuses the client: correct " + strings.Join(objects, " and ")
 	}

@@ -5,21 +5,21 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 func TestStatusNamesTheRelaysOwnCertificate(t *testing.T) {
 	t.Parallel()
-	client := func(name string) *v1alpha1.ClientCertificateSource {
-		return &v1alpha1.ClientCertificateSource{SecretRef: v1alpha1.ClientCertificateReference{Name: name}}
+	client := func(name string) *v1beta1.ClientCertificateSource {
+		return &v1beta1.ClientCertificateSource{SecretRef: v1beta1.ClientCertificateReference{Name: name}}
 	}
-	spec := &v1alpha1.OutboxRelaySpec{
-		Database:       v1alpha1.Database{TLS: v1alpha1.DatabaseTLS{ClientCertificateFrom: client("database")}},
-		Kafka:          v1alpha1.Kafka{TLS: &v1alpha1.KafkaTLS{ClientCertificateFrom: client("kafka")}},
-		SchemaRegistry: &v1alpha1.SchemaRegistry{TLS: &v1alpha1.HTTPTLS{ClientCertificateFrom: client("schemaRegistry")}},
-		Tracing: &v1alpha1.Tracing{
-			Collector: &v1alpha1.Collector{TLS: &v1alpha1.HTTPTLS{ClientCertificateFrom: client("tracing.collector")}},
+	spec := &v1beta1.OutboxRelaySpec{
+		Database:       v1beta1.Database{TLS: v1beta1.DatabaseTLS{ClientCertificateFrom: client("database")}},
+		Kafka:          v1beta1.Kafka{TLS: &v1beta1.KafkaTLS{ClientCertificateFrom: client("kafka")}},
+		SchemaRegistry: &v1beta1.SchemaRegistry{TLS: &v1beta1.HTTPTLS{ClientCertificateFrom: client("schemaRegistry")}},
+		Tracing: &v1beta1.Tracing{
+			Collector: &v1beta1.Collector{TLS: &v1beta1.HTTPTLS{ClientCertificateFrom: client("tracing.collector")}},
 		},
 	}
 	collector := problem.Collector.Row(problem.CollectorFailed)

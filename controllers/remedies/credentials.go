@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/utils/ptr"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -17,7 +17,7 @@ type credentialFile struct{ object, field string }
 
 // databaseSources maps each database credential to the Secret or ConfigMap that holds it. The keys
 // are the names that relays use when they report a problem, such as "uri" or "password".
-func databaseSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
+func databaseSources(spec *v1beta1.OutboxRelaySpec) map[string]credentialFile {
 	all := map[string]credentialFile{}
 	if spec.Database.Host == "" {
 		addSecret(all, problem.DetailURI, &spec.Database.URIFrom, "spec.database.uriFrom")
@@ -30,7 +30,7 @@ func databaseSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 
 // brokerSources maps each Kafka credential to the Secret or ConfigMap that holds it. The keys are
 // the names that relays use when they report a problem, such as "password".
-func brokerSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
+func brokerSources(spec *v1beta1.OutboxRelaySpec) map[string]credentialFile {
 	all := map[string]credentialFile{}
 	if t := spec.Kafka.TLS; t != nil {
 		addCertificates(all, t.CAFrom, t.ClientCertificateFrom, "spec.kafka.tls")
@@ -54,9 +54,9 @@ func brokerSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 
 // registryObjects names the Secrets and ConfigMaps that hold the schema registry credentials listed
 // in details, such as "password".
-func registryObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func registryObjects(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	const field = "spec.schemaRegistry"
-	registry, all := ptr.Deref(spec.SchemaRegistry, v1alpha1.SchemaRegistry{}), map[string]credentialFile{}
+	registry, all := ptr.Deref(spec.SchemaRegistry, v1beta1.SchemaRegistry{}), map[string]credentialFile{}
 	if t := registry.TLS; t != nil {
 		addCertificates(all, t.CAFrom, t.ClientCertificateFrom, field)
 	}
@@ -73,9 +73,9 @@ func registryObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 
 // collectorObjects names the Secrets and ConfigMaps that hold the trace collector's TLS files
 // listed in details.
-func collectorObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func collectorObjects(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	const field = "spec.tracing.collector"
-	collector, all := ptr.Deref(spec.Tracing, v1alpha1.Tracing{}).Collector, map[string]credentialFile{}
+	collector, all := ptr.Deref(spec.Tracing, v1beta1.Tracing{}).Collector, map[string]credentialFile{}
 	if collector != nil && collector.TLS != nil {
 		addCertificates(all, collector.TLS.CAFrom, collector.TLS.ClientCertificateFrom, field)
 	}
@@ -89,28 +89,28 @@ func namedObjects(all map[string]credentialFile, details []string, field string)
 	return cmp.Or(strings.Join(objects, " and "), "an object that "+field+" names")
 }
 
-func uriSource(spec *v1alpha1.OutboxRelaySpec) string {
+func uriSource(spec *v1beta1.OutboxRelaySpec) string {
 	if spec.Database.Host != "" {
 		return "spec.database"
 	}
 	return objectKey("Secret", spec.Database.URIFrom.SecretKeyRef)
 }
 
-func uriOrCASource(spec *v1alpha1.OutboxRelaySpec) string {
+func uriOrCASource(spec *v1beta1.OutboxRelaySpec) string {
 	if ca := certificateObject(spec.Database.TLS.CAFrom); ca != "" {
 		return uriSource(spec) + " or " + ca
 	}
 	return uriSource(spec)
 }
 
-func addSecret(all map[string]credentialFile, detail string, from *v1alpha1.SecretSource, field string) {
+func addSecret(all map[string]credentialFile, detail string, from *v1beta1.SecretSource, field string) {
 	if from != nil {
 		all[detail] = credentialFile{objectKey("Secret", from.SecretKeyRef), field}
 	}
 }
 
 func addCertificates(
-	all map[string]credentialFile, ca *v1alpha1.CertificateSource, client *v1alpha1.ClientCertificateSource, field string,
+	all map[string]credentialFile, ca *v1beta1.CertificateSource, client *v1beta1.ClientCertificateSource, field string,
 ) {
 	if object := certificateObject(ca); object != "" {
 		all[problem.DetailCA] = credentialFile{object, field + ".caFrom"}
@@ -118,7 +118,7 @@ func addCertificates(
 	if client != nil {
 		ref := client.SecretRef
 		key := func(key, unset string) string {
-			return objectKey("Secret", v1alpha1.KeyReference{Name: ref.Name, Key: cmp.Or(key, unset)})
+			return objectKey("Secret", v1beta1.KeyReference{Name: ref.Name, Key: cmp.Or(key, unset)})
 		}
 		all[problem.DetailCertificate] = credentialFile{key(ref.CertificateKey, "tls.crt"), field + ".clientCertificateFrom"}
 		all[problem.DetailKey] = credentialFile{key(ref.PrivateKeyKey, "tls.key"), field + ".clientCertificateFrom"}
@@ -127,7 +127,7 @@ func addCertificates(
 
 // certificateObject names the Secret or ConfigMap with the CA certificates. The result is empty
 // where the spec names no certificates.
-func certificateObject(ca *v1alpha1.CertificateSource) string {
+func certificateObject(ca *v1beta1.CertificateSource) string {
 	switch {
 	case ca == nil:
 		return ""
@@ -150,6 +150,6 @@ func lookupSources(all map[string]credentialFile, details []string) (objects, fi
 	return objects, fields
 }
 
-func objectKey(kind string, ref v1alpha1.KeyReference) string {
+func objectKey(kind string, ref v1beta1.KeyReference) string {
 	return fmt.Sprintf("%s %q with key %q", kind, ref.Name, ref.Key)
 }

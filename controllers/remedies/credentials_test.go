@@ -5,43 +5,43 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 func TestRemediesNameCredentialSources(t *testing.T) {
 	t.Parallel()
-	secret := func(name, key string) v1alpha1.KeyReference { return v1alpha1.KeyReference{Name: name, Key: key} }
-	ca := &v1alpha1.CertificateSource{ConfigMapKeyRef: new(secret("ca", "root.pem"))}
-	client := &v1alpha1.ClientCertificateSource{SecretRef: v1alpha1.ClientCertificateReference{Name: "client", CertificateKey: "user.crt"}}
-	scram := v1alpha1.OutboxRelaySpec{
-		Database: v1alpha1.Database{
-			URIFrom: v1alpha1.SecretSource{SecretKeyRef: secret("db", "uri")},
-			TLS:     v1alpha1.DatabaseTLS{CAFrom: ca, ClientCertificateFrom: client},
+	secret := func(name, key string) v1beta1.KeyReference { return v1beta1.KeyReference{Name: name, Key: key} }
+	ca := &v1beta1.CertificateSource{ConfigMapKeyRef: new(secret("ca", "root.pem"))}
+	client := &v1beta1.ClientCertificateSource{SecretRef: v1beta1.ClientCertificateReference{Name: "client", CertificateKey: "user.crt"}}
+	scram := v1beta1.OutboxRelaySpec{
+		Database: v1beta1.Database{
+			URIFrom: v1beta1.SecretSource{SecretKeyRef: secret("db", "uri")},
+			TLS:     v1beta1.DatabaseTLS{CAFrom: ca, ClientCertificateFrom: client},
 		},
-		Kafka: v1alpha1.Kafka{
+		Kafka: v1beta1.Kafka{
 			BootstrapServers: []string{"kafka:9092"},
-			TLS:              &v1alpha1.KafkaTLS{CAFrom: ca, ClientCertificateFrom: client},
-			Authentication: &v1alpha1.KafkaAuthentication{
-				UsernameFrom: &v1alpha1.SecretSource{SecretKeyRef: secret("user", "name")},
-				PasswordFrom: &v1alpha1.SecretSource{SecretKeyRef: secret("user", "password")},
+			TLS:              &v1beta1.KafkaTLS{CAFrom: ca, ClientCertificateFrom: client},
+			Authentication: &v1beta1.KafkaAuthentication{
+				UsernameFrom: &v1beta1.SecretSource{SecretKeyRef: secret("user", "name")},
+				PasswordFrom: &v1beta1.SecretSource{SecretKeyRef: secret("user", "password")},
 			},
 		},
 	}
 	oauth := scram
-	oauth.Kafka.Authentication = &v1alpha1.KafkaAuthentication{OAuth: &v1alpha1.OAuth{
-		ClientSecretFrom: v1alpha1.SecretSource{SecretKeyRef: secret("oauth", "secret")}, CAFrom: ca,
+	oauth.Kafka.Authentication = &v1beta1.KafkaAuthentication{OAuth: &v1beta1.OAuth{
+		ClientSecretFrom: v1beta1.SecretSource{SecretKeyRef: secret("oauth", "secret")}, CAFrom: ca,
 	}}
 	parts := scram
-	parts.Database = v1alpha1.Database{
+	parts.Database = v1beta1.Database{
 		Host: "db", UsernameFrom: scram.Kafka.Authentication.UsernameFrom, PasswordFrom: scram.Kafka.Authentication.PasswordFrom,
 	}
 	lax := scram
-	lax.Database.TLS = v1alpha1.DatabaseTLS{Mode: v1alpha1.TLSRequire}
+	lax.Database.TLS = v1beta1.DatabaseTLS{Mode: v1beta1.TLSRequire}
 	token := scram
-	token.Kafka.Authentication = &v1alpha1.KafkaAuthentication{TokenFrom: &v1alpha1.SecretSource{SecretKeyRef: secret("msk", "token")}}
+	token.Kafka.Authentication = &v1beta1.KafkaAuthentication{TokenFrom: &v1beta1.SecretSource{SecretKeyRef: secret("msk", "token")}}
 	for _, tc := range []struct {
-		spec    v1alpha1.OutboxRelaySpec
+		spec    v1beta1.OutboxRelaySpec
 		of      problem.Dependency
 		code    problem.Code
 		details []string

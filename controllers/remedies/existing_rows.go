@@ -7,14 +7,14 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // existingRows explains why the Job has left a table with rows alone. It names Publish only with
 // its effect, because that one word can send and delete a table's whole history.
-func existingRows(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func existingRows(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	if markerNames(details) != unnamedMarker {
 		return Message(problem.Schema.Row(problem.StatusUnmapped), spec, details)
 	}
@@ -33,7 +33,7 @@ func existingRows(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 }
 
 // afterPublishing says what the spec's retention does to published rows, with claims by shard.
-func afterPublishing(spec *v1alpha1.OutboxRelaySpec) string {
+func afterPublishing(spec *v1beta1.OutboxRelaySpec) string {
 	switch r := spec.Retention; {
 	case r.Policy == string(settings.RetentionKeep):
 		return "and keeps them"

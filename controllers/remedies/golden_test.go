@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -184,63 +184,63 @@ var sampleDetails = [][]string{
 
 type sampleSpec struct {
 	name string
-	spec v1alpha1.OutboxRelaySpec
+	spec v1beta1.OutboxRelaySpec
 }
 
 // sampleSpecs reach every branch of the messages.
 func sampleSpecs() []sampleSpec {
-	secret := func(name, key string) *v1alpha1.SecretSource {
-		return &v1alpha1.SecretSource{SecretKeyRef: v1alpha1.KeyReference{Name: name, Key: key}}
+	secret := func(name, key string) *v1beta1.SecretSource {
+		return &v1beta1.SecretSource{SecretKeyRef: v1beta1.KeyReference{Name: name, Key: key}}
 	}
-	ca := &v1alpha1.CertificateSource{ConfigMapKeyRef: &v1alpha1.KeyReference{Name: "ca", Key: "root.pem"}}
-	client := &v1alpha1.ClientCertificateSource{SecretRef: v1alpha1.ClientCertificateReference{Name: "client"}}
-	sample := func(name string, change func(*v1alpha1.OutboxRelaySpec)) sampleSpec {
-		spec := v1alpha1.OutboxRelaySpec{Topic: "orders"}
-		spec.Database.URIFrom, spec.Kafka.BootstrapServers, spec.Mapping.Preset = *secret("db", "uri"), []string{"kafka:9092"}, v1alpha1.PresetQueue
+	ca := &v1beta1.CertificateSource{ConfigMapKeyRef: &v1beta1.KeyReference{Name: "ca", Key: "root.pem"}}
+	client := &v1beta1.ClientCertificateSource{SecretRef: v1beta1.ClientCertificateReference{Name: "client"}}
+	sample := func(name string, change func(*v1beta1.OutboxRelaySpec)) sampleSpec {
+		spec := v1beta1.OutboxRelaySpec{Topic: "orders"}
+		spec.Database.URIFrom, spec.Kafka.BootstrapServers, spec.Mapping.Preset = *secret("db", "uri"), []string{"kafka:9092"}, v1beta1.PresetQueue
 		change(&spec)
 		return sampleSpec{name, spec}
 	}
 	return []sampleSpec{
-		sample("plain", func(*v1alpha1.OutboxRelaySpec) {}),
-		sample("owner", func(s *v1alpha1.OutboxRelaySpec) {
-			s.Provision.Table = &v1alpha1.ProvisionTable{OwnerURIFrom: secret("owner", "uri"), ExistingRows: "Skip"}
+		sample("plain", func(*v1beta1.OutboxRelaySpec) {}),
+		sample("owner", func(s *v1beta1.OutboxRelaySpec) {
+			s.Provision.Table = &v1beta1.ProvisionTable{OwnerURIFrom: secret("owner", "uri"), ExistingRows: "Skip"}
 		}),
-		sample("rows", func(s *v1alpha1.OutboxRelaySpec) {
-			s.Mapping.Preset, s.Topic, s.Database.TLS.Mode = v1alpha1.PresetRelayfleet, "", v1alpha1.TLSDisable
+		sample("rows", func(s *v1beta1.OutboxRelaySpec) {
+			s.Mapping.Preset, s.Topic, s.Database.TLS.Mode = v1beta1.PresetRelayfleet, "", v1beta1.TLSDisable
 			s.Kafka.BootstrapServers = []string{"a:1", "b:1", "c:1", "d:1"}
 		}),
-		sample("tls", func(s *v1alpha1.OutboxRelaySpec) {
-			s.Ordering.Mode = v1alpha1.OrderingNone
-			s.Database.TLS = v1alpha1.DatabaseTLS{Mode: v1alpha1.TLSRequire, CAFrom: ca, ClientCertificateFrom: client}
-			s.Kafka.TLS = &v1alpha1.KafkaTLS{CAFrom: ca, ClientCertificateFrom: client}
+		sample("tls", func(s *v1beta1.OutboxRelaySpec) {
+			s.Ordering.Mode = v1beta1.OrderingNone
+			s.Database.TLS = v1beta1.DatabaseTLS{Mode: v1beta1.TLSRequire, CAFrom: ca, ClientCertificateFrom: client}
+			s.Kafka.TLS = &v1beta1.KafkaTLS{CAFrom: ca, ClientCertificateFrom: client}
 		}),
-		sample("passwords", func(s *v1alpha1.OutboxRelaySpec) {
-			s.Database = v1alpha1.Database{Host: "db", UsernameFrom: secret("db", "user"), PasswordFrom: secret("db", "password")}
-			s.Kafka.Authentication = &v1alpha1.KafkaAuthentication{UsernameFrom: secret("kafka", "user"), PasswordFrom: secret("kafka", "password")}
+		sample("passwords", func(s *v1beta1.OutboxRelaySpec) {
+			s.Database = v1beta1.Database{Host: "db", UsernameFrom: secret("db", "user"), PasswordFrom: secret("db", "password")}
+			s.Kafka.Authentication = &v1beta1.KafkaAuthentication{UsernameFrom: secret("kafka", "user"), PasswordFrom: secret("kafka", "password")}
 		}),
-		sample("oauth", func(s *v1alpha1.OutboxRelaySpec) {
-			s.Kafka.Authentication = &v1alpha1.KafkaAuthentication{OAuth: &v1alpha1.OAuth{ClientSecretFrom: *secret("oauth", "secret"), CAFrom: ca}}
+		sample("oauth", func(s *v1beta1.OutboxRelaySpec) {
+			s.Kafka.Authentication = &v1beta1.KafkaAuthentication{OAuth: &v1beta1.OAuth{ClientSecretFrom: *secret("oauth", "secret"), CAFrom: ca}}
 		}),
-		sample("token", func(s *v1alpha1.OutboxRelaySpec) {
-			s.Kafka.Authentication = &v1alpha1.KafkaAuthentication{TokenFrom: secret("kafka", "token")}
+		sample("token", func(s *v1beta1.OutboxRelaySpec) {
+			s.Kafka.Authentication = &v1beta1.KafkaAuthentication{TokenFrom: secret("kafka", "token")}
 		}),
-		sample("iam", func(s *v1alpha1.OutboxRelaySpec) {
-			s.Database.Identity, s.Kafka.Authentication = &v1alpha1.Identity{}, &v1alpha1.KafkaAuthentication{Identity: &v1alpha1.Identity{}}
+		sample("iam", func(s *v1beta1.OutboxRelaySpec) {
+			s.Database.Identity, s.Kafka.Authentication = &v1beta1.Identity{}, &v1beta1.KafkaAuthentication{Identity: &v1beta1.Identity{}}
 		}),
-		sample("azure", func(s *v1alpha1.OutboxRelaySpec) {
-			s.Database.Identity = &v1alpha1.Identity{Azure: &v1alpha1.AzureIdentity{}}
+		sample("azure", func(s *v1beta1.OutboxRelaySpec) {
+			s.Database.Identity = &v1beta1.Identity{Azure: &v1beta1.AzureIdentity{}}
 		}),
-		sample("google", func(s *v1alpha1.OutboxRelaySpec) {
-			s.Database.Identity = &v1alpha1.Identity{Google: &v1alpha1.GoogleIdentity{}}
-			s.Kafka.Authentication = &v1alpha1.KafkaAuthentication{Identity: s.Database.Identity}
+		sample("google", func(s *v1beta1.OutboxRelaySpec) {
+			s.Database.Identity = &v1beta1.Identity{Google: &v1beta1.GoogleIdentity{}}
+			s.Kafka.Authentication = &v1beta1.KafkaAuthentication{Identity: s.Database.Identity}
 		}),
-		sample("registry", func(s *v1alpha1.OutboxRelaySpec) {
-			s.SchemaRegistry = &v1alpha1.SchemaRegistry{URL: "https://registry"}
-			s.SchemaRegistry.TLS = &v1alpha1.HTTPTLS{CAFrom: ca, ClientCertificateFrom: client}
-			s.SchemaRegistry.Authentication = &v1alpha1.HTTPAuthentication{TokenFrom: secret("registry", "token")}
+		sample("registry", func(s *v1beta1.OutboxRelaySpec) {
+			s.SchemaRegistry = &v1beta1.SchemaRegistry{URL: "https://registry"}
+			s.SchemaRegistry.TLS = &v1beta1.HTTPTLS{CAFrom: ca, ClientCertificateFrom: client}
+			s.SchemaRegistry.Authentication = &v1beta1.HTTPAuthentication{TokenFrom: secret("registry", "token")}
 		}),
-		sample("pinned", func(s *v1alpha1.OutboxRelaySpec) {
-			s.SchemaRegistry = &v1alpha1.SchemaRegistry{URL: "https://registry", Versions: map[string]int32{"orders-value": 3}}
+		sample("pinned", func(s *v1beta1.OutboxRelaySpec) {
+			s.SchemaRegistry = &v1beta1.SchemaRegistry{URL: "https://registry", Versions: map[string]int32{"orders-value": 3}}
 		}),
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -20,7 +20,7 @@ import (
 
 // Message returns the text that tells the user about a problem. It picks the most specific one: a
 // variant for one of the reported details, then advice for this spec, then the standard message.
-func Message(row problem.Row, spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func Message(row problem.Row, spec *v1beta1.OutboxRelaySpec, details []string) string {
 	variant := slices.IndexFunc(row.Variants, func(v problem.Variant) bool { return slices.Contains(details, v.Detail) })
 	details = withoutServed(details)
 	if variant >= 0 {
@@ -42,7 +42,7 @@ func withoutServed(details []string) []string {
 var placeholder = regexp.MustCompile(`\{\w+\}`)
 
 // fill replaces placeholders such as {table} in a message template.
-func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func fill(message string, spec *v1beta1.OutboxRelaySpec, details []string) string {
 	return placeholder.ReplaceAllStringFunc(message, func(name string) string {
 		switch name {
 		case "{table}":
@@ -93,14 +93,14 @@ func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) stri
 }
 
 // TableName names the spec's table in a message.
-func TableName(spec *v1alpha1.OutboxRelaySpec) string {
+func TableName(spec *v1beta1.OutboxRelaySpec) string {
 	t := spec.EffectiveTable()
 	return fmt.Sprintf("%q", t.Schema+"."+t.Name)
 }
 
 // affectedTable names the table that has the problem. That is the outbox, unless the details name
 // one of the relays' own tables.
-func affectedTable(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+func affectedTable(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	switch {
 	case slices.Contains(details, problem.DetailCrashes):
 		return "relayfleet_crashes"
@@ -112,7 +112,7 @@ func affectedTable(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 
 // columnNames turns the roles that relays report, such as "key", into the columns that the spec
 // maps them to. A role such as "header" can have several, and the report does not say which it is.
-func columnNames(spec *v1alpha1.OutboxRelaySpec, roles []string) (names []string) {
+func columnNames(spec *v1beta1.OutboxRelaySpec, roles []string) (names []string) {
 	mapped := resources.MappedColumns(spec)
 	for _, role := range roles {
 		var columns []string
@@ -172,7 +172,7 @@ func ownerName(details []string) string {
 
 // Refusal returns the message for a fleet that may not use its table, because the table is reserved
 // for another Kafka cluster or topic. fleet is given as namespace/name.
-func Refusal(spec *v1alpha1.OutboxRelaySpec, fleet string, r report.Refusal) string {
+func Refusal(spec *v1beta1.OutboxRelaySpec, fleet string, r report.Refusal) string {
 	if r.Refusing == nil {
 		return Message(problem.Ownership.Row(problem.DestinationProtected), spec, nil)
 	}
@@ -188,11 +188,11 @@ func Refusal(spec *v1alpha1.OutboxRelaySpec, fleet string, r report.Refusal) str
 }
 
 // ChannelName names the spec's channel of notifications in a message.
-func ChannelName(spec *v1alpha1.OutboxRelaySpec) string {
+func ChannelName(spec *v1beta1.OutboxRelaySpec) string {
 	return fmt.Sprintf("channel %q", spec.WakeUp.Channel)
 }
 
-func brokerList(spec *v1alpha1.OutboxRelaySpec) string {
+func brokerList(spec *v1beta1.OutboxRelaySpec) string {
 	list := spec.Kafka.BootstrapServers
 	if len(list) > 3 {
 		return strings.Join(list[:3], ", ") + ", ..."
@@ -201,7 +201,7 @@ func brokerList(spec *v1alpha1.OutboxRelaySpec) string {
 }
 
 // TopicName names the spec's topic in a message.
-func TopicName(spec *v1alpha1.OutboxRelaySpec) string {
+func TopicName(spec *v1beta1.OutboxRelaySpec) string {
 	if spec.EffectiveTopic() == "" {
 		return "the topics named in the rows"
 	}
@@ -210,14 +210,14 @@ func TopicName(spec *v1alpha1.OutboxRelaySpec) string {
 
 // RegistryName names the spec's schema registry in a message. The URL is safe to show, because it
 // cannot contain a password.
-func RegistryName(spec *v1alpha1.OutboxRelaySpec) string {
+func RegistryName(spec *v1beta1.OutboxRelaySpec) string {
 	if spec.SchemaRegistry == nil { // Relays with the previous spec may still use a registry.
 		return "the schema registry"
 	}
 	return "the schema registry at " + string(spec.SchemaRegistry.URL)
 }
 
-func requiredSubjects(spec *v1alpha1.OutboxRelaySpec) string {
+func requiredSubjects(spec *v1beta1.OutboxRelaySpec) string {
 	subjects := resources.RequiredSubjects(spec)
 	if len(subjects) != 1 {
 		return "a subject needed for spec.topic or spec.schemaRegistry.versions (the relays' logs say which)"

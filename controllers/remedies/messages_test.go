@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -23,7 +23,7 @@ func TestEveryRowGivesAMessage(t *testing.T) {
 			continue
 		}
 		for _, variant := range append([]problem.Variant{{}}, row.Variants...) {
-			message := Message(row, &v1alpha1.OutboxRelaySpec{}, []string{variant.Detail})
+			message := Message(row, &v1beta1.OutboxRelaySpec{}, []string{variant.Detail})
 			require.NotEmpty(t, message, row.Code)
 			require.NotRegexp(t, placeholder, message, "%s has a placeholder that fill does not know", row.Code)
 		}
@@ -40,7 +40,7 @@ func TestSchemaWarningsAreTruncated(t *testing.T) {
 func TestSchemaRemediesOfClaimsByShardNameTheObject(t *testing.T) {
 	t.Parallel()
 	message := func(code problem.Code, detail string) string {
-		return Message(problem.Schema.Row(code), &v1alpha1.OutboxRelaySpec{}, []string{detail})
+		return Message(problem.Schema.Row(code), &v1beta1.OutboxRelaySpec{}, []string{detail})
 	}
 	require.Contains(t, message(problem.TableMissing, "crashes"), "relayfleet_crashes")
 	require.Regexp(t, "an ORM's migration .* --own-schema", message(problem.TableMissing, "crashes"))
@@ -57,7 +57,7 @@ func TestSchemaRemediesOfClaimsByShardNameTheObject(t *testing.T) {
 
 func TestPresetMismatchNamesOnlyAKnownPreset(t *testing.T) {
 	t.Parallel()
-	spec := &v1alpha1.OutboxRelaySpec{}
+	spec := &v1beta1.OutboxRelaySpec{}
 	require.Contains(t, Message(problem.Schema.Row(problem.PresetMismatch), spec, backlog.ClampDetails([]string{"Lab"})), "the columns of preset Lab,")
 	require.NotContains(t, Message(problem.Schema.Row(problem.PresetMismatch), spec, []string{"Forged"}), "Forged")
 	remedy := Provision(spec, report.ProvisionFailure{Step: report.StepTable, Code: problem.PresetMismatch, Details: []string{"Token"}})
@@ -68,12 +68,12 @@ func TestPresetMismatchNamesOnlyAKnownPreset(t *testing.T) {
 func TestProvisionSaysWhyATableIsNotCreated(t *testing.T) {
 	t.Parallel()
 	failure := report.ProvisionFailure{Step: report.StepTable, Code: problem.TableMissing, Details: []string{"partition_key"}}
-	require.Contains(t, Provision(&v1alpha1.OutboxRelaySpec{}, failure).Message, "but spec.mapping changes partition_key")
+	require.Contains(t, Provision(&v1beta1.OutboxRelaySpec{}, failure).Message, "but spec.mapping changes partition_key")
 }
 
 func TestRemediesByShard(t *testing.T) {
 	t.Parallel()
-	o := &v1alpha1.OutboxRelay{}
+	o := &v1beta1.OutboxRelay{}
 	byShard(o)
 	message := func(d problem.Dependency, code problem.Code, details ...string) string {
 		return Message(d.Row(code), &o.Spec, details)
@@ -82,15 +82,15 @@ func TestRemediesByShard(t *testing.T) {
 	require.NotContains(t, message(problem.Database, problem.PoolingMismatch, problem.DetailOpenTransaction), "transaction mode")
 	require.Contains(t, message(problem.Database, problem.CredentialsInvalid, "parameter_pgbouncer"), "connect directly")
 	require.Contains(t, message(problem.Schema, problem.ColumnsMistyped, "sequence"), "ordering by key needs")
-	o.Spec.Ordering.Mode = v1alpha1.OrderingNone
+	o.Spec.Ordering.Mode = v1beta1.OrderingNone
 	require.Contains(t, message(problem.Schema, problem.ColumnsMistyped, "sequence"), "claims by shard need")
 }
 
-func byShard(o *v1alpha1.OutboxRelay) { o.Spec.Mapping.Preset = v1alpha1.PresetQueue }
+func byShard(o *v1beta1.OutboxRelay) { o.Spec.Mapping.Preset = v1beta1.PresetQueue }
 
 func TestFullDiskIsNamedInBothConditions(t *testing.T) {
 	t.Parallel()
-	spec, details := &v1alpha1.OutboxRelaySpec{}, []string{problem.DetailDiskFull}
+	spec, details := &v1beta1.OutboxRelaySpec{}, []string{problem.DetailDiskFull}
 	require.Contains(t, Message(problem.Database.Row(problem.DatabaseFailed), spec, details), "disk is full")
 	_, message := NotPublishing(spec, report.Publishing{
 		Code: problem.RowsNotServed, Cause: problem.DatabaseFailed, Dependency: string(problem.Database), Details: details,
@@ -101,15 +101,15 @@ func TestFullDiskIsNamedInBothConditions(t *testing.T) {
 func TestJobThatRefusesToInventColumnsNamesTheCandidates(t *testing.T) {
 	t.Parallel()
 	details := backlog.ClampDetails([]string{problem.DetailRecordUnmapped, "key", "content_type", "candidate_AggregateId", "candidate_mime_type"})
-	remedy := Provision(&v1alpha1.OutboxRelaySpec{}, report.ProvisionFailure{Step: report.StepTable, Code: problem.ColumnsMissing, Details: details})
+	remedy := Provision(&v1beta1.OutboxRelaySpec{}, report.ProvisionFailure{Step: report.StepTable, Code: problem.ColumnsMissing, Details: details})
 	require.Equal(t, "ColumnsMissing", remedy.Reason)
 	require.Regexp(t, `its columns AggregateId, mime_type may hold .* set contentType, key to the right column, or to ""`, remedy.Message)
 }
 
 func TestRefusedRepairsNameWhatWasRenamed(t *testing.T) {
 	t.Parallel()
-	spec := &v1alpha1.OutboxRelaySpec{}
-	spec.Mapping.Preset = v1alpha1.PresetLab
+	spec := &v1beta1.OutboxRelaySpec{}
+	spec.Mapping.Preset = v1beta1.PresetLab
 	message := func(code problem.Code, details ...string) string {
 		return Provision(spec, report.ProvisionFailure{Step: report.StepTable, Code: code, Details: backlog.ClampDetails(details)}).Message
 	}
@@ -121,17 +121,17 @@ func TestRefusedRepairsNameWhatWasRenamed(t *testing.T) {
 
 func TestMissingColumnsHaveTheirMappedNames(t *testing.T) {
 	t.Parallel()
-	spec := &v1alpha1.OutboxRelaySpec{}
-	spec.Mapping.Preset = v1alpha1.PresetLab
+	spec := &v1beta1.OutboxRelaySpec{}
+	spec.Mapping.Preset = v1beta1.PresetLab
 	require.Contains(t, Message(problem.Schema.Row(problem.ColumnsMissing), spec, []string{"key"}), "lacks columns aggregate_key:")
 }
 
 func TestPublishIsNamedOnlyWithItsEffect(t *testing.T) {
 	t.Parallel()
-	for effect, retention := range map[string]v1alpha1.Retention{
+	for effect, retention := range map[string]v1beta1.Retention{
 		"deletes them at once": {}, "keeps them": {Policy: "Keep"}, "deletes them .* 600 seconds": {SentSeconds: 600},
 	} {
-		spec := &v1alpha1.OutboxRelaySpec{Retention: retention}
+		spec := &v1beta1.OutboxRelaySpec{Retention: retention}
 		failure := report.ProvisionFailure{Step: report.StepTable, Code: problem.StatusUnmapped}
 		require.Regexp(t, "suggested fields first.*Publish sends.*"+effect, Provision(spec, failure).Message)
 		failure.Details = []string{"candidate_processed_at", "status"}
@@ -141,7 +141,7 @@ func TestPublishIsNamedOnlyWithItsEffect(t *testing.T) {
 
 func TestProvisionIsNotAdvisedIfItIsSet(t *testing.T) {
 	t.Parallel()
-	spec := &v1alpha1.OutboxRelaySpec{Provision: v1alpha1.Provision{Table: &v1alpha1.ProvisionTable{}}}
+	spec := &v1beta1.OutboxRelaySpec{Provision: v1beta1.Provision{Table: &v1beta1.ProvisionTable{}}}
 	message := Message(problem.Schema.Row(problem.ColumnsMissing), spec, []string{"event_id"})
 	require.Contains(t, message, "lacks columns event_id:")
 	require.NotContains(t, message, "set spec.provision.table")
@@ -149,7 +149,7 @@ func TestProvisionIsNotAdvisedIfItIsSet(t *testing.T) {
 
 func TestServedTableGetsNoSuggestionAndNoFalseColumn(t *testing.T) {
 	t.Parallel()
-	spec := &v1alpha1.OutboxRelaySpec{Provision: v1alpha1.Provision{Table: &v1alpha1.ProvisionTable{}}}
+	spec := &v1beta1.OutboxRelaySpec{Provision: v1beta1.Provision{Table: &v1beta1.ProvisionTable{}}}
 	message := func(code problem.Code, details ...string) string {
 		return Provision(spec, report.ProvisionFailure{Step: report.StepTable, Code: code, Details: backlog.ClampDetails(details)}).Message
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -23,7 +23,7 @@ type Remedy struct {
 
 // Provision explains why the Job that creates the table and the topic has failed. For problems that
 // relays can have too, such as a wrong password, it reuses their messages.
-func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy {
+func Provision(spec *v1beta1.OutboxRelaySpec, f report.ProvisionFailure) Remedy {
 	failed := func(recovery problem.Recovery, message string) Remedy {
 		return Remedy{conditions.ReasonProvisionFailed, recovery, message}
 	}
@@ -81,7 +81,7 @@ func whyNotCreated(details []string) string {
 	return "the Job can only create a preset's own columns, but spec.mapping changes" + columnList(details)
 }
 
-func unconfirmedReplacement(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) string {
+func unconfirmedReplacement(spec *v1beta1.OutboxRelaySpec, f report.ProvisionFailure) string {
 	field, missing := "table", "table "+TableName(spec)
 	if f.Step == report.StepTopic {
 		field, missing = "topic", TopicName(spec)
@@ -93,14 +93,14 @@ func unconfirmedReplacement(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFa
 
 // ownerLoginRemedy returns the remedy for a database problem of the Job. If the Job logs in with
 // ownerURIFrom, the message names that Secret instead of the relays' own.
-func ownerLoginRemedy(row problem.Row, spec *v1alpha1.OutboxRelaySpec, details []string) Remedy {
+func ownerLoginRemedy(row problem.Row, spec *v1beta1.OutboxRelaySpec, details []string) Remedy {
 	if spec.Provision.Table == nil || spec.Provision.Table.OwnerURIFrom == nil {
 		return Remedy{row.Reason, row.Recovery, Message(row, spec, details)}
 	}
 	owners := *spec
-	owners.Database = v1alpha1.Database{
+	owners.Database = v1beta1.Database{
 		URIFrom: *spec.Provision.Table.OwnerURIFrom,
-		TLS:     v1alpha1.DatabaseTLS{Mode: spec.Database.TLS.Mode, CAFrom: spec.Database.TLS.CAFrom},
+		TLS:     v1beta1.DatabaseTLS{Mode: spec.Database.TLS.Mode, CAFrom: spec.Database.TLS.CAFrom},
 	}
 	message := strings.ReplaceAll(Message(row, &owners, details), "spec.database.uriFrom", "spec.provision.table.ownerURIFrom")
 	return Remedy{row.Reason, row.Recovery, message}

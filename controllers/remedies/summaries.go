@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -101,12 +101,12 @@ func TableBlockedByTopics(topics []report.RefusingTopic) string {
 
 // HeldBackByTopics is the message of the condition Publishing while events wait because partitions
 // or topics are unavailable. topics is empty if they have just recovered.
-func HeldBackByTopics(spec *v1alpha1.OutboxRelaySpec, topics []report.RefusingTopic) string {
+func HeldBackByTopics(spec *v1beta1.OutboxRelaySpec, topics []report.RefusingTopic) string {
 	message := problem.Publishing.Row(problem.RowsNotServed).Message + ": " + cmp.Or(topicList(topics), "partitions have refused records")
 	if spec.OrdersTable() {
 		return message + "; " + AllWait + " the first one that is refused"
 	}
-	if spec.Delivery == v1alpha1.DeliveryExactlyOnce {
+	if spec.Delivery == v1beta1.DeliveryExactlyOnce {
 		message += "; with ExactlyOnce, a batch whose outcome is unknown also blocks the other keys in its shards"
 	}
 	return message
@@ -163,7 +163,7 @@ func CauseOf(p report.Publishing) (row problem.Row, isKnown bool) {
 
 // NotPublishing returns the reason and the message of the condition Publishing for a fleet that
 // does not publish.
-func NotPublishing(spec *v1alpha1.OutboxRelaySpec, p report.Publishing) (reason, message string) {
+func NotPublishing(spec *v1beta1.OutboxRelaySpec, p report.Publishing) (reason, message string) {
 	symptom := problem.Publishing.Row(p.Code).Message
 	if p.Cause == problem.TableOwnedBy {
 		p.Details = nil // They hold only a hash of the owner, which must not be shown as its name.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -17,7 +17,7 @@ func TestNotPublishingNamesTheSessionsOfAReport(t *testing.T) {
 	t.Parallel()
 	describe := func(p report.Publishing, details ...string) (reason, message string) {
 		p.Details = backlog.ClampDetails(details)
-		return remedies.NotPublishing(&v1alpha1.OutboxRelaySpec{}, p)
+		return remedies.NotPublishing(&v1beta1.OutboxRelaySpec{}, p)
 	}
 	locked, longest := report.Publishing{Code: problem.RowsNotServed, Cause: problem.ShardsLocked}, strings.Repeat("r", 37)
 	reason, message := describe(locked, problem.DetailJournal,

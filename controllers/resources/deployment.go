@@ -15,7 +15,7 @@ import (
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 	applymetav1 "k8s.io/client-go/applyconfigurations/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -58,7 +58,7 @@ type Fleet struct {
 }
 
 // Deployment returns the Deployment that runs the relays.
-func Deployment(relay *v1alpha1.OutboxRelay, fleet Fleet) *applyappsv1.DeploymentApplyConfiguration {
+func Deployment(relay *v1beta1.OutboxRelay, fleet Fleet) *applyappsv1.DeploymentApplyConfiguration {
 	podLabels := labels.Merge(childLabels(relay), labels.Set{LabelResource: string(relay.UID), labelRevision: revision(relay, fleet)})
 	return applyappsv1.Deployment(Name(relay), relay.Namespace).
 		WithLabels(withCommonLabels(relay, childLabels(relay))).
@@ -86,7 +86,7 @@ func rollout(fleet Fleet) *applyappsv1.DeploymentStrategyApplyConfiguration {
 			WithMaxSurge(intstr.FromString("25%")))
 }
 
-func pod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConfiguration {
+func pod(relay *v1beta1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConfiguration {
 	spec := applycorev1.PodSpec().
 		WithServiceAccountName(Name(relay)).
 		WithAutomountServiceAccountToken(false).
@@ -106,7 +106,7 @@ func pod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConf
 
 // pullSecrets merges the image pull Secrets of the spec and the installation. It names each Secret
 // once: server-side apply refuses duplicates.
-func pullSecrets(relay *v1alpha1.OutboxRelay, fleet Fleet) (names []string) {
+func pullSecrets(relay *v1beta1.OutboxRelay, fleet Fleet) (names []string) {
 	for _, secret := range relay.Spec.Pod.ImagePullSecrets {
 		names = append(names, secret.Name)
 	}
@@ -118,7 +118,7 @@ func pullSecrets(relay *v1alpha1.OutboxRelay, fleet Fleet) (names []string) {
 	return names
 }
 
-func container(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.ContainerApplyConfiguration {
+func container(relay *v1beta1.OutboxRelay, fleet Fleet) *applycorev1.ContainerApplyConfiguration {
 	requests, limits := withDefaults(relay.Spec.Pod.Resources)
 	return applycorev1.Container().
 		WithName(ContainerName).
@@ -142,29 +142,26 @@ func container(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.ContainerA
 
 // arguments returns the relay's command line. It sets the shutdown grace to the lease, so SIGTERM
 // does not shorten a send.
-func arguments(relay *v1alpha1.OutboxRelay) []string {
+func arguments(relay *v1beta1.OutboxRelay) []string {
 	args := []string{
 		"relay",
 		"--config=" + settingsDirectory + "/" + SettingsKey,
 		"--grace=" + strconv.Itoa(int(relay.Spec.EffectiveLeaseDurationSeconds())) + "s",
 	}
-	if relay.Spec.LogLevel == v1alpha1.LogDebug {
-		args = append(args, "--verbose") // A flag, because older images reject unknown settings.
+	if relay.Spec.LogLevel == v1beta1.LogDebug {
+		args = append(args, "--verbose")
 	}
 	return args
 }
 
-func environment(limits corev1.ResourceList, spec *v1alpha1.OutboxRelaySpec) []*applycorev1.EnvVarApplyConfiguration {
+func environment(limits corev1.ResourceList, spec *v1beta1.OutboxRelaySpec) []*applycorev1.EnvVarApplyConfiguration {
 	extra := spec.Pod.Env
 	env := []*applycorev1.EnvVarApplyConfiguration{
 		fromPod("POD_NAME", "metadata.name"),
 		fromPod("POD_UID", "metadata.uid"),
 		fromPod(settings.NamespaceVariable, "metadata.namespace"),
 	}
-	if value := destinationVariable(spec.Destination); value != "" {
-		env = append(env, applycorev1.EnvVar().WithName(settings.DestinationVariable).WithValue(value))
-	}
-	setsMemoryLimit := func(v v1alpha1.EnvironmentVariable) bool { return v.Name == goMemoryLimit }
+	setsMemoryLimit := func(v v1beta1.EnvironmentVariable) bool { return v.Name == goMemoryLimit }
 	// A zero limit means unlimited to Kubernetes, but GOMEMLIMIT=0 would make Go collect constantly.
 	if memory := limits[corev1.ResourceMemory]; !memory.IsZero() && !slices.ContainsFunc(extra, setsMemoryLimit) {
 		target := memory.Value() / 100 * memoryTargetPercent
@@ -189,7 +186,7 @@ func probe(path string) *applycorev1.ProbeApplyConfiguration {
 
 // withDefaults returns the container's requests and limits. It adds a default only where it cannot
 // conflict with the user's request or limit.
-func withDefaults(r v1alpha1.Resources) (requests, limits corev1.ResourceList) {
+func withDefaults(r v1beta1.Resources) (requests, limits corev1.ResourceList) {
 	requests, limits = maps.Clone(r.Requests), maps.Clone(r.Limits)
 	if requests == nil {
 		requests = corev1.ResourceList{}
@@ -218,22 +215,19 @@ func setUnless(list, other corev1.ResourceList, name corev1.ResourceName, value 
 // a pod's selector and then refuses to restore that pod.
 const labelRevision = "outbox.relayfleet.io/revision"
 
-func revision(relay *v1alpha1.OutboxRelay, fleet Fleet) string {
+func revision(relay *v1beta1.OutboxRelay, fleet Fleet) string {
 	parts := []any{fleet.Image, fleet.Settings, PodOverrides(&relay.Spec)}
-	if relay.Spec.LogLevel == v1alpha1.LogDebug { // Hashing the default too would replace existing pods.
+	if relay.Spec.LogLevel == v1beta1.LogDebug { // Hashing the default too would replace existing pods.
 		parts = append(parts, relay.Spec.LogLevel)
 	}
 	if relay.Spec.ServiceAccount != nil { // Only a new pod gets a changed role.
 		parts = append(parts, relay.Spec.ServiceAccount)
 	}
-	if value := destinationVariable(relay.Spec.Destination); value != "" {
-		parts = append(parts, value)
-	}
 	data, _ := json.Marshal(parts) // API types always encode.
 	return settings.Hash(data)
 }
 
-func addScheduling(spec *applycorev1.PodSpecApplyConfiguration, relay *v1alpha1.OutboxRelay, fleet Fleet) {
+func addScheduling(spec *applycorev1.PodSpecApplyConfiguration, relay *v1beta1.OutboxRelay, fleet Fleet) {
 	peers := labels.Merge(Selector(relay), labels.Set{labelRevision: revision(relay, fleet)})
 	for _, topology := range []string{corev1.LabelTopologyZone, corev1.LabelHostname} {
 		spec.WithTopologySpreadConstraints(applycorev1.TopologySpreadConstraint().
@@ -256,7 +250,7 @@ func addScheduling(spec *applycorev1.PodSpecApplyConfiguration, relay *v1alpha1.
 	}
 }
 
-func toleration(t v1alpha1.Toleration) *applycorev1.TolerationApplyConfiguration {
+func toleration(t v1beta1.Toleration) *applycorev1.TolerationApplyConfiguration {
 	result := applycorev1.Toleration()
 	if t.Key != "" {
 		result.WithKey(t.Key)

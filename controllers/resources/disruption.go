@@ -6,12 +6,12 @@ import (
 	applymetav1 "k8s.io/client-go/applyconfigurations/meta/v1"
 	applypolicyv1 "k8s.io/client-go/applyconfigurations/policy/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // DisruptionBudget allows one eviction at a time, even of a fleet's only relay, so that nodes can
 // be drained. Unready relays can always be evicted.
-func DisruptionBudget(relay *v1alpha1.OutboxRelay) *applypolicyv1.PodDisruptionBudgetApplyConfiguration {
+func DisruptionBudget(relay *v1beta1.OutboxRelay) *applypolicyv1.PodDisruptionBudgetApplyConfiguration {
 	return applypolicyv1.PodDisruptionBudget(Name(relay), relay.Namespace).
 		WithLabels(withCommonLabels(relay, childLabels(relay))).
 		WithAnnotations(commonAnnotations(relay)).

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -23,11 +23,11 @@ func FuzzSpec(f *testing.F) {
 		f.Add(data)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		var read v1alpha1.OutboxRelay
+		var read v1beta1.OutboxRelay
 		if yaml.Unmarshal(data, &read) != nil {
 			return
 		}
-		r := relay(func(r *v1alpha1.OutboxRelay) { r.Spec = read.Spec })
+		r := relay(func(r *v1beta1.OutboxRelay) { r.Spec = read.Spec })
 		s, err := RenderSettings(r)
 		if err != nil {
 			return

@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -26,7 +26,7 @@ const (
 
 // BindsCloudRole reports whether the spec requests an AWS, Azure or Google identity for its pods. A
 // role that an administrator binds outside the spec does not count.
-func BindsCloudRole(spec *v1alpha1.OutboxRelaySpec) bool {
+func BindsCloudRole(spec *v1beta1.OutboxRelaySpec) bool {
 	login := spec.Kafka.Authentication
 	mountsDatabaseToken := identityFiles(spec.Database.Identity) != nil
 	mountsKafkaToken := login != nil && identityFiles(login.Identity) != nil
@@ -49,7 +49,7 @@ func RemoveIdentityTokens(pod *corev1.PodSpec) (removed bool) {
 
 // identityFiles returns the token and CA files to mount for Azure or Google. The result is nil for
 // AWS, whose webhook mounts the token.
-func identityFiles(identity *v1alpha1.Identity) []*applycorev1.VolumeProjectionApplyConfiguration {
+func identityFiles(identity *v1beta1.Identity) []*applycorev1.VolumeProjectionApplyConfiguration {
 	files := func(audience string) []*applycorev1.VolumeProjectionApplyConfiguration {
 		token := applycorev1.ServiceAccountTokenProjection().
 			WithAudience(audience).
@@ -81,7 +81,7 @@ func googleAudience(provider string) string {
 	return "https:" + provider
 }
 
-func setIdentityFiles(to *settings.Identity, directory string, from *v1alpha1.Identity) {
+func setIdentityFiles(to *settings.Identity, directory string, from *v1beta1.Identity) {
 	if from == nil {
 		return
 	}

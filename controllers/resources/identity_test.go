@@ -5,24 +5,24 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
-var identityCA = &v1alpha1.CertificateSource{ConfigMapKeyRef: &v1alpha1.KeyReference{Name: "cloud-ca", Key: "ca.crt"}}
+var identityCA = &v1beta1.CertificateSource{ConfigMapKeyRef: &v1beta1.KeyReference{Name: "cloud-ca", Key: "ca.crt"}}
 
 // withAzure and withGoogle together set every field of their identities.
-func withAzure(r *v1alpha1.OutboxRelay) {
+func withAzure(r *v1beta1.OutboxRelay) {
 	const id = "11111111-2222-3333-4444-555555555555"
-	r.Spec.Database.Identity = &v1alpha1.Identity{Azure: &v1alpha1.AzureIdentity{TenantID: id, ClientID: id, Endpoint: "https://entra.example.com"}}
+	r.Spec.Database.Identity = &v1beta1.Identity{Azure: &v1beta1.AzureIdentity{TenantID: id, ClientID: id, Endpoint: "https://entra.example.com"}}
 }
 
-func withGoogle(r *v1alpha1.OutboxRelay) {
-	r.Spec.Database.Identity = &v1alpha1.Identity{Google: &v1alpha1.GoogleIdentity{
+func withGoogle(r *v1beta1.OutboxRelay) {
+	r.Spec.Database.Identity = &v1beta1.Identity{Google: &v1beta1.GoogleIdentity{
 		ServiceAccount: "relay@shop.iam.gserviceaccount.com", Provider: "//iam.googleapis.com/projects/1/locations/global/workloadIdentityPools/pool/providers/cluster",
 		STSEndpoint: "https://sts.example.com", IAMEndpoint: "https://iam.example.com",
 	}, CAFrom: identityCA}
-	r.Spec.Kafka.TLS = &v1alpha1.KafkaTLS{}
-	r.Spec.Kafka.Authentication = &v1alpha1.KafkaAuthentication{Type: "OAUTHBEARER", Identity: r.Spec.Database.Identity}
+	r.Spec.Kafka.TLS = &v1beta1.KafkaTLS{}
+	r.Spec.Kafka.Authentication = &v1beta1.KafkaAuthentication{Type: "OAUTHBEARER", Identity: r.Spec.Database.Identity}
 }
 
 func TestGoogleAudienceFollowsFromTheProvider(t *testing.T) {

@@ -3,7 +3,7 @@ package resources
 import (
 	"cmp"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // Image is the installation's image for relays, and what a pod needs to run it.
@@ -16,7 +16,7 @@ type Image struct {
 
 // Fleet returns the image, pull Secrets and settings for a resource's pods. If spec.image names
 // another image, its CPU architecture is unknown, so the pods are not restricted to one.
-func (i Image) Fleet(relay *v1alpha1.OutboxRelay, rendered Settings) Fleet {
+func (i Image) Fleet(relay *v1beta1.OutboxRelay, rendered Settings) Fleet {
 	fleet := Fleet{Image: cmp.Or(relay.Spec.Image, i.Name), PullSecrets: i.PullSecrets, Settings: rendered.Name}
 	if fleet.Image == i.Name {
 		fleet.Architecture = i.Architecture

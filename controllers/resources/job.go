@@ -13,7 +13,7 @@ import (
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 	applymetav1 "k8s.io/client-go/applyconfigurations/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -43,7 +43,7 @@ const (
 )
 
 // ReplayName is the name of a replay's Job. The dry run and the execution are separate Jobs.
-func ReplayName(replay *v1alpha1.OutboxReplay) string {
+func ReplayName(replay *v1beta1.OutboxReplay) string {
 	if replay.Spec.Execute {
 		return replay.Name + replaySuffix
 	}
@@ -51,34 +51,34 @@ func ReplayName(replay *v1alpha1.OutboxReplay) string {
 }
 
 // ReplayNames are the names of both Jobs that a replay can have.
-func ReplayNames(replay *v1alpha1.OutboxReplay) []string {
+func ReplayNames(replay *v1beta1.OutboxReplay) []string {
 	return []string{replay.Name + dryRunSuffix, replay.Name + replaySuffix}
 }
 
 // ReplaySettingsPrefix is the name of a replay's ConfigMaps without the hash.
-func ReplaySettingsPrefix(replay *v1alpha1.OutboxReplay) string {
+func ReplaySettingsPrefix(replay *v1beta1.OutboxReplay) string {
 	return replay.Name + replaySuffix + "-"
 }
 
 // ReplayRequest is the hash that identifies a replay in the audit table.
-func ReplayRequest(replay *v1alpha1.OutboxReplay) string {
+func ReplayRequest(replay *v1beta1.OutboxReplay) string {
 	return hex.EncodeToString(requestOf(replay).Request(settings.Fleet{Namespace: replay.Namespace, Name: replay.Spec.Relay.Name}))
 }
 
 // ReplayDeadlineSeconds is how long the Job may run.
-func ReplayDeadlineSeconds(replay *v1alpha1.OutboxReplay) int64 {
+func ReplayDeadlineSeconds(replay *v1beta1.OutboxReplay) int64 {
 	return cmp.Or(replay.Spec.ActiveDeadlineSeconds, defaultReplayDeadlineSeconds)
 }
 
 // RecordsFailed reports whether the fleet's mapping has a FAILED status.
-func RecordsFailed(relay *v1alpha1.OutboxRelay) bool {
+func RecordsFailed(relay *v1beta1.OutboxRelay) bool {
 	s, err := settingsOf(relay)
 	return err == nil && s.RecordsFailed()
 }
 
 // RepublishLimit returns a warning that events cannot be republished once retention has deleted
 // their rows. It is empty if the fleet keeps all published rows.
-func RepublishLimit(relay *v1alpha1.OutboxRelay) string {
+func RepublishLimit(relay *v1beta1.OutboxRelay) string {
 	s, err := settingsOf(relay)
 	if err != nil {
 		return ""
@@ -88,7 +88,7 @@ func RepublishLimit(relay *v1alpha1.OutboxRelay) string {
 
 // RenderReplay renders and validates a replay's settings file: the fleet's settings plus the
 // request.
-func RenderReplay(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay) (Settings, error) {
+func RenderReplay(relay *v1beta1.OutboxRelay, replay *v1beta1.OutboxReplay) (Settings, error) {
 	s, err := settingsOf(relay)
 	if err != nil {
 		return Settings{}, err
@@ -104,7 +104,7 @@ func RenderReplay(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay) (S
 	return Settings{Name: ReplaySettingsPrefix(replay) + hash, Hash: hash, Content: content}, nil
 }
 
-func requestOf(replay *v1alpha1.OutboxReplay) settings.Replay {
+func requestOf(replay *v1beta1.OutboxReplay) settings.Replay {
 	spec := &replay.Spec
 	return settings.Replay{
 		Name: replay.Name, UID: string(replay.UID),
@@ -119,7 +119,7 @@ func requestOf(replay *v1alpha1.OutboxReplay) settings.Replay {
 }
 
 // ReplayConfigMap holds the settings of a replay; see ConfigMap.
-func ReplayConfigMap(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay, s Settings) *applycorev1.ConfigMapApplyConfiguration {
+func ReplayConfigMap(relay *v1beta1.OutboxRelay, replay *v1beta1.OutboxReplay, s Settings) *applycorev1.ConfigMapApplyConfiguration {
 	return applycorev1.ConfigMap(s.Name, replay.Namespace).
 		WithLabels(withCommonLabels(relay, replayLabels(replay))).
 		WithAnnotations(commonAnnotations(relay)).
@@ -130,7 +130,7 @@ func ReplayConfigMap(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay,
 
 // ReplayJob runs a replay with the fleet's image and database credentials. Its pods never overlap.
 // Eviction and suspension do not count as failures.
-func ReplayJob(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay, fleet Fleet) *applybatchv1.JobApplyConfiguration {
+func ReplayJob(relay *v1beta1.OutboxRelay, replay *v1beta1.OutboxReplay, fleet Fleet) *applybatchv1.JobApplyConfiguration {
 	onExit := func(action batchv1.PodFailurePolicyAction, status int32) *applybatchv1.PodFailurePolicyRuleApplyConfiguration {
 		return applybatchv1.PodFailurePolicyRule().WithAction(action).WithOnExitCodes(
 			applybatchv1.PodFailurePolicyOnExitCodesRequirement().WithContainerName(ReplayContainer).
@@ -157,7 +157,7 @@ func ReplayJob(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay, fleet
 }
 
 // replayPod returns the pod of a replay's Job, which has no Kafka credentials.
-func replayPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConfiguration {
+func replayPod(relay *v1beta1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConfiguration {
 	spec := jobPod(relay, fleet, ReplayContainer)
 	removeVolume(spec, kafkaVolume)
 	return spec
@@ -166,7 +166,7 @@ func replayPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApp
 // jobPod adapts the relay pod to run one subcommand in a Job, and names the container after it. It
 // drops the metrics port, the probes, the topology spread, and the credentials for the schema
 // registry and the trace collector.
-func jobPod(relay *v1alpha1.OutboxRelay, fleet Fleet, command string) *applycorev1.PodSpecApplyConfiguration {
+func jobPod(relay *v1beta1.OutboxRelay, fleet Fleet, command string) *applycorev1.PodSpecApplyConfiguration {
 	spec := pod(relay, fleet).WithRestartPolicy(corev1.RestartPolicyNever).WithTerminationGracePeriodSeconds(jobGraceSeconds)
 	spec.TopologySpreadConstraints = nil
 	removeVolume(spec, registryVolume)
@@ -187,16 +187,16 @@ func removeVolume(spec *applycorev1.PodSpecApplyConfiguration, name string) {
 
 // replayLabels returns the labels of a replay's children. They differ from relay labels only in the
 // component, so the fleet's NetworkPolicy selects the pod and its Deployment does not.
-func replayLabels(replay *v1alpha1.OutboxReplay) labels.Set {
+func replayLabels(replay *v1beta1.OutboxReplay) labels.Set {
 	return labels.Set{
 		labelName: "relayfleet", labelInstance: replay.Spec.Relay.Name, labelComponent: ComponentReplay,
 		labelPartOf: "relayfleet", LabelManagedBy: FieldOwner,
 	}
 }
 
-func replayOwner(replay *v1alpha1.OutboxReplay) *applymetav1.OwnerReferenceApplyConfiguration {
+func replayOwner(replay *v1beta1.OutboxReplay) *applymetav1.OwnerReferenceApplyConfiguration {
 	return applymetav1.OwnerReference().
-		WithAPIVersion(v1alpha1.SchemeGroupVersion.String()).
+		WithAPIVersion(v1beta1.SchemeGroupVersion.String()).
 		WithKind("OutboxReplay").
 		WithName(replay.Name).
 		WithUID(replay.UID).

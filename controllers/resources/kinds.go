@@ -13,15 +13,15 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // KindOf names the kind of an object, whose TypeMeta the client leaves empty.
 func KindOf(object client.Object) string {
 	switch object.(type) {
-	case *v1alpha1.OutboxRelay:
+	case *v1beta1.OutboxRelay:
 		return "OutboxRelay"
-	case *v1alpha1.OutboxReplay:
+	case *v1beta1.OutboxReplay:
 		return "OutboxReplay"
 	case *appsv1.Deployment:
 		return "Deployment"
@@ -46,7 +46,7 @@ func KindOf(object client.Object) string {
 // with it work even if the stored spec or status cannot be decoded.
 func MetadataOf(object client.Object) *metav1.PartialObjectMetadata {
 	partial := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: object.GetNamespace(), Name: object.GetName()}}
-	partial.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind(KindOf(object)))
+	partial.SetGroupVersionKind(v1beta1.SchemeGroupVersion.WithKind(KindOf(object)))
 	return partial
 }
 
@@ -61,10 +61,10 @@ func IsOrphanOf(owner, object metav1.Object) bool {
 
 // ChildLabels are the labels of all children of owner, an OutboxRelay or an OutboxReplay.
 func ChildLabels(owner metav1.Object) labels.Set {
-	if replay, ok := owner.(*v1alpha1.OutboxReplay); ok {
+	if replay, ok := owner.(*v1beta1.OutboxReplay); ok {
 		return replayLabels(replay)
 	}
-	return childLabels(&v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: owner.GetName()}})
+	return childLabels(&v1beta1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: owner.GetName()}})
 }
 
 // IsCreatedFor distinguishes the owner's pods from those of an earlier resource of the same name.

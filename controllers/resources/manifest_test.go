@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -21,46 +20,38 @@ func TestManifestGivesTheOperatorsSettings(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEmpty(t, samples)
 	for _, sample := range samples {
-		for version, setDefaults := range map[string]func(*v1alpha1.OutboxRelaySpec){
-			"v1beta1": v1beta1.SetDefaults, "v1alpha1": func(*v1alpha1.OutboxRelaySpec) {},
-		} {
-			data, err := os.ReadFile(sample)
-			require.NoError(t, err)
-			data = []byte(strings.ReplaceAll(string(data), "v1beta1", version))
-			var r v1alpha1.OutboxRelay
-			require.NoError(t, yaml.Unmarshal(data, &r))
-			setDefaults(&r.Spec)
-			rendered, refusal := RenderSettings(&r)
+		data, err := os.ReadFile(sample)
+		require.NoError(t, err)
+		var r v1beta1.OutboxRelay
+		require.NoError(t, yaml.Unmarshal(data, &r))
+		v1beta1.SetDefaults(&r.Spec)
+		rendered, err := RenderSettings(&r)
+		require.NoError(t, err)
 
-			inPod, err := settingsOf(&r)
-			require.NoError(t, err)
-			inPod.Topic, inPod.Table.Name, inPod.TopicFrom.Column, inPod.Kafka.Partitioner = "old", "old", "old", settings.FNV1a
-			inPod.Mapping, inPod.Encoding.Key = settings.Mapping{Preset: settings.PresetLab}, settings.KeyJSON
-			file, err := settings.Render(inPod)
-			require.NoError(t, err)
-			got, err := settings.ParseWith(file, settings.Overrides{Manifest: data})
-			if refusal != nil {
-				require.EqualError(t, err, refusal.Error())
-				continue
+		inPod, err := settingsOf(&r)
+		require.NoError(t, err)
+		inPod.Topic, inPod.Table.Name, inPod.TopicFrom.Column, inPod.Kafka.Partitioner = "old", "old", "old", settings.FNV1a
+		inPod.Mapping, inPod.Encoding.Key = settings.Mapping{Preset: settings.PresetLab}, settings.KeyJSON
+		file, err := settings.Render(inPod)
+		require.NoError(t, err)
+		got, err := settings.ParseWith(file, settings.Overrides{Manifest: data})
+		require.NoError(t, err, sample)
+		want, err := settings.Parse(rendered.Content)
+		require.NoError(t, err)
+		want.Destination = got.Destination
+		if want.Tracing != nil {
+			want.Tracing.Collector = nil
+			if want.Tracing.ContextColumn == "" {
+				want.Tracing = nil
 			}
-			require.NoError(t, err, sample)
-			want, err := settings.Parse(rendered.Content)
-			require.NoError(t, err)
-			want.Version, want.Destination = got.Version, got.Destination
-			if want.Tracing != nil {
-				want.Tracing.Collector = nil
-				if want.Tracing.ContextColumn == "" {
-					want.Tracing = nil
-				}
-			}
-			require.EqualExportedValues(t, want, got, "%s as %s", sample, version)
 		}
+		require.EqualExportedValues(t, want, got, sample)
 	}
 }
 
 func TestManifestMayHaveEveryFieldOfTheAPI(t *testing.T) {
 	data, err := yaml.Marshal(map[string]any{
-		"apiVersion": "outbox.relayfleet.io/v1beta1", "kind": "OutboxRelay", "spec": withEveryField(reflect.TypeFor[v1alpha1.OutboxRelaySpec]()),
+		"apiVersion": "outbox.relayfleet.io/v1beta1", "kind": "OutboxRelay", "spec": withEveryField(reflect.TypeFor[v1beta1.OutboxRelaySpec]()),
 	})
 	require.NoError(t, err)
 	_, err = settings.ParseWith([]byte("schemaRegistry: {}"), settings.Overrides{Manifest: data})

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // annotationCommonKeys records which labels and annotations of a child came from
@@ -24,7 +24,7 @@ type commonKeys struct {
 
 // commonLabels returns the labels of spec.commonMetadata. It drops any that would override the
 // operator's own labels, as a safeguard in addition to the CRD's validation.
-func commonLabels(relay *v1alpha1.OutboxRelay) map[string]string {
+func commonLabels(relay *v1beta1.OutboxRelay) map[string]string {
 	common := stringMap(relay.Spec.CommonMetadata.Labels)
 	for key := range childLabels(relay) {
 		delete(common, key)
@@ -32,13 +32,13 @@ func commonLabels(relay *v1alpha1.OutboxRelay) map[string]string {
 	return common
 }
 
-func withCommonLabels(relay *v1alpha1.OutboxRelay, own labels.Set) labels.Set {
+func withCommonLabels(relay *v1beta1.OutboxRelay, own labels.Set) labels.Set {
 	return labels.Merge(commonLabels(relay), own)
 }
 
 // commonAnnotations returns the annotations of spec.commonMetadata, plus annotationCommonKeys. The
 // result is nil for a fleet without common metadata, whose children stay as they are.
-func commonAnnotations(relay *v1alpha1.OutboxRelay) map[string]string {
+func commonAnnotations(relay *v1beta1.OutboxRelay) map[string]string {
 	annotations := stringMap(relay.Spec.CommonMetadata.Annotations)
 	keys := commonKeys{slices.Sorted(maps.Keys(commonLabels(relay))), slices.Sorted(maps.Keys(annotations))}
 	if len(keys.Labels)+len(keys.Annotations) == 0 {
@@ -51,7 +51,7 @@ func commonAnnotations(relay *v1alpha1.OutboxRelay) map[string]string {
 
 // WithCommonMetadata returns the labels and annotations of an existing child, updated to the
 // current spec.commonMetadata. Keys that the user has removed from that field are dropped.
-func WithCommonMetadata(relay *v1alpha1.OutboxRelay, child metav1.Object) (newLabels, newAnnotations map[string]string) {
+func WithCommonMetadata(relay *v1beta1.OutboxRelay, child metav1.Object) (newLabels, newAnnotations map[string]string) {
 	var earlier commonKeys
 	_ = json.Unmarshal([]byte(child.GetAnnotations()[annotationCommonKeys]), &earlier) // Without the list, nothing is removed.
 	return replaceKeys(child.GetLabels(), earlier.Labels, commonLabels(relay)),
@@ -67,7 +67,7 @@ func replaceKeys(current map[string]string, removed []string, added map[string]s
 }
 
 // FleetLabels select the children of a fleet and those of its replays.
-func FleetLabels(relay *v1alpha1.OutboxRelay) labels.Set {
+func FleetLabels(relay *v1beta1.OutboxRelay) labels.Set {
 	all := childLabels(relay)
 	delete(all, labelComponent)
 	return all
@@ -75,7 +75,7 @@ func FleetLabels(relay *v1alpha1.OutboxRelay) labels.Set {
 
 // PodOverrides returns spec.pod with spec.commonMetadata merged in. Callers hash the merged result,
 // so moving a label from one field to the other does not restart the relays.
-func PodOverrides(spec *v1alpha1.OutboxRelaySpec) v1alpha1.PodOverrides {
+func PodOverrides(spec *v1beta1.OutboxRelaySpec) v1beta1.PodOverrides {
 	pod := spec.Pod
 	pod.Labels = overlay(spec.CommonMetadata.Labels, pod.Labels)
 	pod.Annotations = overlay(spec.CommonMetadata.Annotations, pod.Annotations)
@@ -95,7 +95,7 @@ func overlay[V any](below, above map[string]V) map[string]V {
 
 // podTemplate returns a template that has the user's labels and annotations, and the operator's own
 // labels.
-func podTemplate(relay *v1alpha1.OutboxRelay, own labels.Set) *applycorev1.PodTemplateSpecApplyConfiguration {
+func podTemplate(relay *v1beta1.OutboxRelay, own labels.Set) *applycorev1.PodTemplateSpecApplyConfiguration {
 	pod := PodOverrides(&relay.Spec)
 	return applycorev1.PodTemplateSpec().WithLabels(labels.Merge(stringMap(pod.Labels), own)).WithAnnotations(stringMap(pod.Annotations))
 }

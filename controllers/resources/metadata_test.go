@@ -7,11 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // metadataOfChildren returns the metadata of every child and of every pod template.
-func metadataOfChildren(t *testing.T, r *v1alpha1.OutboxRelay) (all []metav1.ObjectMeta) {
+func metadataOfChildren(t *testing.T, r *v1beta1.OutboxRelay) (all []metav1.ObjectMeta) {
 	t.Helper()
 	request := replay(t, "dry-run")
 	for _, config := range []any{
@@ -37,11 +37,11 @@ func metadataOfChildren(t *testing.T, r *v1alpha1.OutboxRelay) (all []metav1.Obj
 
 func TestCommonMetadataReachesEveryChildAndReplacesNoOwnLabel(t *testing.T) {
 	t.Parallel()
-	plain := metadataOfChildren(t, relay(func(*v1alpha1.OutboxRelay) {}))
-	r := relay(func(r *v1alpha1.OutboxRelay) {
-		r.Spec.CommonMetadata = v1alpha1.CommonMetadata{
-			Labels:      map[string]v1alpha1.LabelValue{"cost": "42", labelInstance: "other", labelComponent: "other", LabelManagedBy: "Helm"},
-			Annotations: map[string]v1alpha1.AnnotationValue{"contact": "shop"},
+	plain := metadataOfChildren(t, relay(func(*v1beta1.OutboxRelay) {}))
+	r := relay(func(r *v1beta1.OutboxRelay) {
+		r.Spec.CommonMetadata = v1beta1.CommonMetadata{
+			Labels:      map[string]v1beta1.LabelValue{"cost": "42", labelInstance: "other", labelComponent: "other", LabelManagedBy: "Helm"},
+			Annotations: map[string]v1beta1.AnnotationValue{"contact": "shop"},
 		}
 	})
 	for i, child := range metadataOfChildren(t, r) {
@@ -57,11 +57,11 @@ func TestCommonMetadataReachesEveryChildAndReplacesNoOwnLabel(t *testing.T) {
 
 func TestPodTemplateDependsOnlyOnThePodsOwnMetadata(t *testing.T) {
 	t.Parallel()
-	template := func(common, pod map[string]v1alpha1.LabelValue) any {
-		return Deployment(relay(func(r *v1alpha1.OutboxRelay) { r.Spec.CommonMetadata.Labels, r.Spec.Pod.Labels = common, pod }), Fleet{}).Spec.Template
+	template := func(common, pod map[string]v1beta1.LabelValue) any {
+		return Deployment(relay(func(r *v1beta1.OutboxRelay) { r.Spec.CommonMetadata.Labels, r.Spec.Pod.Labels = common, pod }), Fleet{}).Spec.Template
 	}
-	one, other := map[string]v1alpha1.LabelValue{"cost": "1"}, map[string]v1alpha1.LabelValue{"cost": "2"}
-	require.Equal(t, template(nil, nil), template(map[string]v1alpha1.LabelValue{}, nil))
+	one, other := map[string]v1beta1.LabelValue{"cost": "1"}, map[string]v1beta1.LabelValue{"cost": "2"}
+	require.Equal(t, template(nil, nil), template(map[string]v1beta1.LabelValue{}, nil))
 	require.Equal(t, template(nil, one), template(one, nil))
 	require.Equal(t, template(nil, one), template(other, one))
 	require.NotEqual(t, template(one, nil), template(other, nil))

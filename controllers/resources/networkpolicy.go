@@ -11,7 +11,7 @@ import (
 	applymetav1 "k8s.io/client-go/applyconfigurations/meta/v1"
 	applynetworkingv1 "k8s.io/client-go/applyconfigurations/networking/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // defaultMetricsNamespace is where Prometheus is expected.
@@ -24,7 +24,7 @@ var managerLabels = labels.Set{labelName: "relayfleet", labelComponent: "manager
 // NetworkPolicy admits the operator to the report port and the monitoring namespace to the metrics
 // port. Egress stays open, because a policy cannot select databases and brokers by host name.
 // Kubelet probes need no rule, except in Istio's ambient mode (docs/operations/security.md).
-func NetworkPolicy(relay *v1alpha1.OutboxRelay, operatorNamespace string) *applynetworkingv1.NetworkPolicyApplyConfiguration {
+func NetworkPolicy(relay *v1beta1.OutboxRelay, operatorNamespace string) *applynetworkingv1.NetworkPolicyApplyConfiguration {
 	// Namespace and pod selector share one peer so that both must match.
 	operator := applynetworkingv1.NetworkPolicyPeer().
 		WithNamespaceSelector(namespace(operatorNamespace)).
@@ -43,7 +43,7 @@ func NetworkPolicy(relay *v1alpha1.OutboxRelay, operatorNamespace string) *apply
 				applynetworkingv1.NetworkPolicyIngressRule().WithPorts(port(MetricsPort)).WithFrom(monitoring)))
 }
 
-func relaysAndReplays(relay *v1alpha1.OutboxRelay) *applymetav1.LabelSelectorApplyConfiguration {
+func relaysAndReplays(relay *v1beta1.OutboxRelay) *applymetav1.LabelSelectorApplyConfiguration {
 	selected := Selector(relay)
 	delete(selected, labelComponent)
 	return applymetav1.LabelSelector().WithMatchLabels(selected).WithMatchExpressions(

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // PodMonitorKind identifies the kind PodMonitor. It is used unstructured, to avoid a dependency on
@@ -16,7 +16,7 @@ import (
 var PodMonitorKind = schema.GroupVersionKind{Group: "monitoring.coreos.com", Version: "v1", Kind: "PodMonitor"}
 
 // PodMonitor lets the Prometheus operator find the relays' metrics.
-func PodMonitor(relay *v1alpha1.OutboxRelay) *unstructured.Unstructured {
+func PodMonitor(relay *v1beta1.OutboxRelay) *unstructured.Unstructured {
 	endpoint := map[string]any{
 		"port": metricsPortName,
 		// Add the fleet's name as the label "name", to match the operator's own metrics.
@@ -36,7 +36,7 @@ func PodMonitor(relay *v1alpha1.OutboxRelay) *unstructured.Unstructured {
 	object.SetName(Name(relay))
 	object.SetLabels(withCommonLabels(relay, labels.Merge(stringMap(relay.Spec.PodMonitor.Labels), childLabels(relay))))
 	object.SetAnnotations(commonAnnotations(relay))
-	object.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(relay, v1alpha1.SchemeGroupVersion.WithKind("OutboxRelay"))})
+	object.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(relay, v1beta1.SchemeGroupVersion.WithKind("OutboxRelay"))})
 	return object
 }
 

@@ -10,7 +10,7 @@ import (
 	applybatchv1 "k8s.io/client-go/applyconfigurations/batch/v1"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 const (
@@ -23,16 +23,16 @@ const (
 )
 
 // ProvisionName is the name of the Job of spec.provision.
-func ProvisionName(relay *v1alpha1.OutboxRelay) string { return relay.Name + "-provision" }
+func ProvisionName(relay *v1beta1.OutboxRelay) string { return relay.Name + "-provision" }
 
 // ProvisionLabels are those of the Job's pod, which the Deployment does not select.
-func ProvisionLabels(relay *v1alpha1.OutboxRelay) labels.Set {
+func ProvisionLabels(relay *v1beta1.OutboxRelay) labels.Set {
 	return labels.Merge(childLabels(relay), labels.Set{labelComponent: ProvisionContainer, LabelResource: string(relay.UID)})
 }
 
 // ProvisionInputs returns the spec fields that affect the provisioning Job's work. When one of them
 // changes, the Job runs again.
-func ProvisionInputs(spec *v1alpha1.OutboxRelaySpec) (inputs []any) {
+func ProvisionInputs(spec *v1beta1.OutboxRelaySpec) (inputs []any) {
 	if spec.Provision.Table != nil {
 		inputs = append(inputs, spec.Provision.Table, spec.Database, spec.EffectiveTable(), spec.Mapping, spec.TopicFrom,
 			spec.Delivery, spec.Ordering, spec.Priority, spec.Retention, spec.WakeUp)
@@ -51,7 +51,7 @@ func ProvisionInputs(spec *v1alpha1.OutboxRelaySpec) (inputs []any) {
 
 // ProvisionJob returns the Job that creates the table and the topic. It runs once, because the
 // operator decides when to try again.
-func ProvisionJob(relay *v1alpha1.OutboxRelay, fleet Fleet) *applybatchv1.JobApplyConfiguration {
+func ProvisionJob(relay *v1beta1.OutboxRelay, fleet Fleet) *applybatchv1.JobApplyConfiguration {
 	return applybatchv1.Job(ProvisionName(relay), relay.Namespace).
 		WithLabels(withCommonLabels(relay, childLabels(relay))).
 		WithAnnotations(commonAnnotations(relay)).
@@ -62,7 +62,7 @@ func ProvisionJob(relay *v1alpha1.OutboxRelay, fleet Fleet) *applybatchv1.JobApp
 			WithTemplate(podTemplate(relay, ProvisionLabels(relay)).WithSpec(provisionPod(relay, fleet))))
 }
 
-func provisionPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConfiguration {
+func provisionPod(relay *v1beta1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConfiguration {
 	spec := jobPod(relay, fleet, ProvisionContainer)
 	spec.Containers[0].Ports = nil
 	if table := relay.Spec.Provision.Table; table != nil {
@@ -80,7 +80,7 @@ func provisionPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpec
 	return spec
 }
 
-func addTableProvision(spec *applycorev1.PodSpecApplyConfiguration, table *v1alpha1.ProvisionTable) {
+func addTableProvision(spec *applycorev1.PodSpecApplyConfiguration, table *v1beta1.ProvisionTable) {
 	c := spec.Containers[0].WithArgs("--create-table", "--payload="+strings.ToLower(cmp.Or(table.Payload, "JSON")))
 	if table.ExistingRows != "" {
 		c.WithArgs("--existing-rows=" + strings.ToLower(table.ExistingRows))

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	applymetav1 "k8s.io/client-go/applyconfigurations/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 const (
@@ -42,11 +42,11 @@ const (
 
 // Name is the name of a fleet's Deployment and ServiceAccount. The suffix avoids a clash with an
 // application of the same name.
-func Name(relay *v1alpha1.OutboxRelay) string { return relay.Name + "-relay" }
+func Name(relay *v1beta1.OutboxRelay) string { return relay.Name + "-relay" }
 
 // Selector selects a fleet's pods. A Deployment's selector is immutable, so these labels must never
 // change.
-func Selector(relay *v1alpha1.OutboxRelay) labels.Set {
+func Selector(relay *v1beta1.OutboxRelay) labels.Set {
 	return labels.Set{
 		labelName:      "relayfleet",
 		labelInstance:  relay.Name,
@@ -54,7 +54,7 @@ func Selector(relay *v1alpha1.OutboxRelay) labels.Set {
 	}
 }
 
-func childLabels(relay *v1alpha1.OutboxRelay) labels.Set {
+func childLabels(relay *v1beta1.OutboxRelay) labels.Set {
 	return labels.Merge(Selector(relay), labels.Set{labelPartOf: "relayfleet", LabelManagedBy: FieldOwner})
 }
 
@@ -66,9 +66,9 @@ func stringMap[V ~string](typed map[string]V) map[string]string {
 	return plain
 }
 
-func ownerReference(relay *v1alpha1.OutboxRelay) *applymetav1.OwnerReferenceApplyConfiguration {
+func ownerReference(relay *v1beta1.OutboxRelay) *applymetav1.OwnerReferenceApplyConfiguration {
 	return applymetav1.OwnerReference().
-		WithAPIVersion(v1alpha1.SchemeGroupVersion.String()).
+		WithAPIVersion(v1beta1.SchemeGroupVersion.String()).
 		WithKind("OutboxRelay").
 		WithName(relay.Name).
 		WithUID(relay.UID).
@@ -77,6 +77,6 @@ func ownerReference(relay *v1alpha1.OutboxRelay) *applymetav1.OwnerReferenceAppl
 }
 
 // Owns reports whether the OutboxRelay controls the object.
-func Owns(relay *v1alpha1.OutboxRelay, object metav1.Object) bool {
+func Owns(relay *v1beta1.OutboxRelay, object metav1.Object) bool {
 	return metav1.IsControlledBy(object, relay)
 }

@@ -15,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -23,81 +22,82 @@ import (
 var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
 // relay returns a minimal OutboxRelay with change applied.
-func relay(change func(*v1alpha1.OutboxRelay)) *v1alpha1.OutboxRelay {
-	r := &v1alpha1.OutboxRelay{
+func relay(change func(*v1beta1.OutboxRelay)) *v1beta1.OutboxRelay {
+	r := &v1beta1.OutboxRelay{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: "shop", Name: "orders", UID: "6f1c2f0e-0000-4000-8000-000000000001",
 			// These must not be copied to the children.
 			Annotations: map[string]string{"example.com/team": "checkout"}, Labels: map[string]string{"team": "checkout"},
 		},
-		Spec: v1alpha1.OutboxRelaySpec{
-			Table: "outbox", Topic: "orders.events", Ordering: v1alpha1.Ordering{Mode: v1alpha1.OrderingNone},
-			Database: v1alpha1.Database{URIFrom: v1alpha1.SecretSource{
-				SecretKeyRef: v1alpha1.KeyReference{Name: "orders-db-app", Key: "uri"},
+		Spec: v1beta1.OutboxRelaySpec{
+			Table: "outbox", Topic: "orders.events",
+			Database: v1beta1.Database{URIFrom: v1beta1.SecretSource{
+				SecretKeyRef: v1beta1.KeyReference{Name: "orders-db-app", Key: "uri"},
 			}},
-			Kafka: v1alpha1.Kafka{BootstrapServers: []string{"kafka:9092"}},
+			Kafka: v1beta1.Kafka{BootstrapServers: []string{"kafka:9092"}},
 		},
 	}
 	change(r)
+	v1beta1.SetDefaults(&r.Spec)
 	return r
 }
 
 // sample loads a spec from config/samples. Together, everything and everything-else set every
 // field.
-func sample(t *testing.T, name string) func(*v1alpha1.OutboxRelay) {
+func sample(t *testing.T, name string) func(*v1beta1.OutboxRelay) {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join("..", "..", "config", "samples", name+".yaml"))
 	require.NoError(t, err)
-	var read v1alpha1.OutboxRelay
+	var read v1beta1.OutboxRelay
 	require.NoError(t, yaml.UnmarshalStrict(data, &read))
 	v1beta1.SetDefaults(&read.Spec)
-	return func(r *v1alpha1.OutboxRelay) { r.Spec = read.Spec }
+	return func(r *v1beta1.OutboxRelay) { r.Spec = read.Spec }
 }
 
 func TestFleetObjectsMatchGoldenFiles(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(*v1alpha1.OutboxRelay){
-		"minimal":         func(*v1alpha1.OutboxRelay) {},
+	for name, change := range map[string]func(*v1beta1.OutboxRelay){
+		"minimal":         func(*v1beta1.OutboxRelay) {},
 		"everything":      sample(t, "everything"),
 		"everything-else": sample(t, "everything-else"),
 		"debezium":        sample(t, "debezium"),
 		"google":          withGoogle,
-		"ca-from-configmap": func(r *v1alpha1.OutboxRelay) {
-			r.Spec.Database.TLS.CAFrom = &v1alpha1.CertificateSource{
-				ConfigMapKeyRef: &v1alpha1.KeyReference{Name: "ca-bundle", Key: "root.pem"},
+		"ca-from-configmap": func(r *v1beta1.OutboxRelay) {
+			r.Spec.Database.TLS.CAFrom = &v1beta1.CertificateSource{
+				ConfigMapKeyRef: &v1beta1.KeyReference{Name: "ca-bundle", Key: "root.pem"},
 			}
 		},
-		"scram": func(r *v1alpha1.OutboxRelay) {
-			r.Spec.Kafka.TLS = &v1alpha1.KafkaTLS{CAFrom: secretCertificate("shop-cluster-ca-cert", "ca.crt")}
-			r.Spec.Kafka.Authentication = &v1alpha1.KafkaAuthentication{
+		"scram": func(r *v1beta1.OutboxRelay) {
+			r.Spec.Kafka.TLS = &v1beta1.KafkaTLS{CAFrom: secretCertificate("shop-cluster-ca-cert", "ca.crt")}
+			r.Spec.Kafka.Authentication = &v1beta1.KafkaAuthentication{
 				Type: "SCRAM-SHA-512", Username: "orders", PasswordFrom: secretValue("orders", "password"),
 			}
 		},
-		"mutual-tls": func(r *v1alpha1.OutboxRelay) {
+		"mutual-tls": func(r *v1beta1.OutboxRelay) {
 			r.Spec.Database.TLS.ClientCertificateFrom = clientCertificateIn("orders-db", "", "")
-			r.Spec.Database.Pooling = v1alpha1.PoolingTransaction
-			r.Spec.Kafka.TLS = &v1alpha1.KafkaTLS{ClientCertificateFrom: clientCertificateIn("orders", "user.crt", "user.key")}
+			r.Spec.Database.Pooling = v1beta1.PoolingTransaction
+			r.Spec.Kafka.TLS = &v1beta1.KafkaTLS{ClientCertificateFrom: clientCertificateIn("orders", "user.crt", "user.key")}
 		},
-		"oauth": func(r *v1alpha1.OutboxRelay) {
-			r.Spec.Kafka.TLS = &v1alpha1.KafkaTLS{Mode: "VerifyCA"}
+		"oauth": func(r *v1beta1.OutboxRelay) {
+			r.Spec.Kafka.TLS = &v1beta1.KafkaTLS{Mode: "VerifyCA"}
 			r.Spec.Kafka.Compression = "Zstd"
-			r.Spec.Kafka.Authentication = &v1alpha1.KafkaAuthentication{Type: "OAUTHBEARER", OAuth: &v1alpha1.OAuth{
+			r.Spec.Kafka.Authentication = &v1beta1.KafkaAuthentication{Type: "OAUTHBEARER", OAuth: &v1beta1.OAuth{
 				TokenEndpoint: "https://login.example.com/token", ClientID: "orders", ClientSecretFrom: *secretValue("orders", "secret"),
 				Scope: "kafka", Audience: "brokers", CAFrom: secretCertificate("login-ca", "ca.crt"),
 			}}
 		},
-		"preset": func(r *v1alpha1.OutboxRelay) {
+		"preset": func(r *v1beta1.OutboxRelay) {
 			r.Spec.Topic = ""
-			r.Spec.TopicFrom = &v1alpha1.TopicFrom{Template: "events.{kind}"}
+			r.Spec.TopicFrom = &v1beta1.TopicFrom{Template: "events.{kind}"}
 			r.Spec.MaxClaimSeconds, r.Spec.MaxBytesInFlight = 90, 8<<20
-			r.Spec.Mapping = v1alpha1.Mapping{
-				Preset: v1alpha1.PresetStatusCodes, Columns: v1alpha1.Columns{Key: new("tenant"), ClaimToken: new("")},
-				Statuses: v1alpha1.Statuses{Failed: new("9")}, Headers: []v1alpha1.HeaderColumn{{Name: "tenant", Column: "tenant"}, {Name: "source", Value: "shop"}},
-				Filter: &v1alpha1.Filter{Column: "listener", Values: []string{"kafka"}},
+			r.Spec.Mapping = v1beta1.Mapping{
+				Preset: v1beta1.PresetStatusCodes, Columns: v1beta1.Columns{Key: new("tenant"), ClaimToken: new("")},
+				Statuses: v1beta1.Statuses{Failed: new("9")}, Headers: []v1beta1.HeaderColumn{{Name: "tenant", Column: "tenant"}, {Name: "source", Value: "shop"}},
+				Filter: &v1beta1.Filter{Column: "listener", Values: []string{"kafka"}},
 			}
-			r.Spec.Ordering = v1alpha1.Ordering{Mode: "Key", OnFailed: "Skip"}
-			r.Spec.Retention = v1alpha1.Retention{Policy: "Delete", SentSeconds: 3600, Statuses: []string{"4"}}
-			r.Spec.WakeUp = v1alpha1.WakeUp{Mode: "Notify", Channel: "orders"}
+			r.Spec.Ordering = v1beta1.Ordering{Mode: "Key", OnFailed: "Skip"}
+			r.Spec.Retention = v1beta1.Retention{Policy: "Delete", SentSeconds: 3600, Statuses: []string{"4"}}
+			r.Spec.WakeUp = v1beta1.WakeUp{Mode: "Notify", Channel: "orders"}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -115,11 +115,11 @@ func TestFleetObjectsMatchGoldenFiles(t *testing.T) {
 }
 
 // replay is a sample of an OutboxReplay.
-func replay(t *testing.T, name string) *v1alpha1.OutboxReplay {
+func replay(t *testing.T, name string) *v1beta1.OutboxReplay {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join("..", "..", "config", "samples", "replays", name+".yaml"))
 	require.NoError(t, err)
-	var read v1alpha1.OutboxReplay
+	var read v1beta1.OutboxReplay
 	require.NoError(t, yaml.UnmarshalStrict(data, &read))
 	read.UID, read.Generation = "6f1c2f0e-0000-4000-8000-000000000002", 2
 	return &read
@@ -127,8 +127,8 @@ func replay(t *testing.T, name string) *v1alpha1.OutboxReplay {
 
 func TestReplayObjectsMatchGoldenFiles(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(*v1alpha1.OutboxRelay){
-		"dry-run": func(*v1alpha1.OutboxRelay) {}, "everything": sample(t, "everything"),
+	for name, change := range map[string]func(*v1beta1.OutboxRelay){
+		"dry-run": func(*v1beta1.OutboxRelay) {}, "everything": sample(t, "everything"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -146,17 +146,17 @@ func TestReplayObjectsMatchGoldenFiles(t *testing.T) {
 	}
 }
 
-func secretCertificate(name, key string) *v1alpha1.CertificateSource {
-	return &v1alpha1.CertificateSource{SecretKeyRef: &v1alpha1.KeyReference{Name: name, Key: key}}
+func secretCertificate(name, key string) *v1beta1.CertificateSource {
+	return &v1beta1.CertificateSource{SecretKeyRef: &v1beta1.KeyReference{Name: name, Key: key}}
 }
 
-func secretValue(name, key string) *v1alpha1.SecretSource {
-	return &v1alpha1.SecretSource{SecretKeyRef: v1alpha1.KeyReference{Name: name, Key: key}}
+func secretValue(name, key string) *v1beta1.SecretSource {
+	return &v1beta1.SecretSource{SecretKeyRef: v1beta1.KeyReference{Name: name, Key: key}}
 }
 
-func clientCertificateIn(name, certificate, key string) *v1alpha1.ClientCertificateSource {
-	return &v1alpha1.ClientCertificateSource{
-		SecretRef: v1alpha1.ClientCertificateReference{Name: name, CertificateKey: certificate, PrivateKeyKey: key},
+func clientCertificateIn(name, certificate, key string) *v1beta1.ClientCertificateSource {
+	return &v1beta1.ClientCertificateSource{
+		SecretRef: v1beta1.ClientCertificateReference{Name: name, CertificateKey: certificate, PrivateKeyKey: key},
 	}
 }
 
@@ -195,7 +195,7 @@ func TestRenderedSettingsParse(t *testing.T) {
 func TestEverySettingComesFromASpec(t *testing.T) {
 	t.Parallel()
 	set := map[string]bool{}
-	specs := []*v1alpha1.OutboxRelay{relay(withAzure), relay(withGoogle)}
+	specs := []*v1beta1.OutboxRelay{relay(withAzure), relay(withGoogle)}
 	for _, name := range []string{"everything", "everything-else", "everything-more", "cloudnativepg", "oauth", "msk", "schema-registry", "cloudevents-traces"} {
 		specs = append(specs, relay(sample(t, name)))
 	}
@@ -204,9 +204,6 @@ func TestEverySettingComesFromASpec(t *testing.T) {
 		require.NoError(t, err)
 		var content map[string]any
 		require.NoError(t, yaml.Unmarshal(s.Content, &content))
-		if value := destinationVariable(spec.Spec.Destination); value != "" {
-			require.NoError(t, yaml.Unmarshal([]byte("destination: "+value), &content))
-		}
 		addKeys(set, content, "")
 	}
 	for _, key := range keysOf(reflect.TypeFor[settings.Settings](), "") {
@@ -246,11 +243,11 @@ func keysOf(t reflect.Type, prefix string) (keys []string) {
 
 func TestSettingsNameFollowsContent(t *testing.T) {
 	t.Parallel()
-	first, err := RenderSettings(relay(func(*v1alpha1.OutboxRelay) {}))
+	first, err := RenderSettings(relay(func(*v1beta1.OutboxRelay) {}))
 	require.NoError(t, err)
-	same, err := RenderSettings(relay(func(r *v1alpha1.OutboxRelay) { r.Spec.Scaling.MaxReplicas = 20 }))
+	same, err := RenderSettings(relay(func(r *v1beta1.OutboxRelay) { r.Spec.Scaling.MaxReplicas = 20 }))
 	require.NoError(t, err)
-	other, err := RenderSettings(relay(func(r *v1alpha1.OutboxRelay) { r.Spec.BatchSize = 10 }))
+	other, err := RenderSettings(relay(func(r *v1beta1.OutboxRelay) { r.Spec.BatchSize = 10 }))
 	require.NoError(t, err)
 	require.Equal(t, first.Name, same.Name, "scaling must not change the settings")
 	require.NotEqual(t, first.Name, other.Name)
@@ -270,7 +267,7 @@ func TestZeroMemoryLimitOmitsGOMEMLIMIT(t *testing.T) {
 	t.Parallel()
 	for limit, want := range map[string]int{"0": 0, "100Mi": 1} {
 		limits := corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(limit)}
-		r := relay(func(r *v1alpha1.OutboxRelay) { r.Spec.Pod.Resources.Limits = limits })
+		r := relay(func(r *v1beta1.OutboxRelay) { r.Spec.Pod.Resources.Limits = limits })
 		variables := 0
 		for _, v := range Deployment(r, Fleet{}).Spec.Template.Spec.Containers[0].Env {
 			if *v.Name == "GOMEMLIMIT" {

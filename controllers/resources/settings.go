@@ -8,7 +8,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -41,7 +41,7 @@ type Settings struct {
 
 // RenderSettings renders and validates the relays' settings file. It contains only values that the
 // user set, because the relay applies the defaults.
-func RenderSettings(relay *v1alpha1.OutboxRelay) (Settings, error) {
+func RenderSettings(relay *v1beta1.OutboxRelay) (Settings, error) {
 	s, err := settingsOf(relay)
 	if err != nil {
 		return Settings{}, err
@@ -70,7 +70,7 @@ func SettingsOf(deployment *appsv1.Deployment) Settings {
 
 // ConfigMap holds the settings. It is immutable and named by content hash, so a pod that starts
 // late still gets the settings of its template.
-func ConfigMap(relay *v1alpha1.OutboxRelay, s Settings) *applycorev1.ConfigMapApplyConfiguration {
+func ConfigMap(relay *v1beta1.OutboxRelay, s Settings) *applycorev1.ConfigMapApplyConfiguration {
 	return applycorev1.ConfigMap(s.Name, relay.Namespace).
 		WithLabels(withCommonLabels(relay, childLabels(relay))).
 		WithAnnotations(commonAnnotations(relay)).
@@ -82,11 +82,10 @@ func ConfigMap(relay *v1alpha1.OutboxRelay, s Settings) *applycorev1.ConfigMapAp
 // settingsOf converts the spec into relay settings. It copies every field whose JSON path is the
 // same in the spec and in the settings file. Only the table's name and the references to Secrets
 // and ConfigMaps differ.
-func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
+func settingsOf(relay *v1beta1.OutboxRelay) (s settings.Settings, err error) {
 	spec := relay.Spec
-	spec.Table = ""                           // It is a string in the spec, but an object in the settings.
-	spec.Pod = v1alpha1.PodOverrides{}        // It is large and holds no settings.
-	spec.Destination = v1alpha1.Destination{} // Relays get it from an environment variable.
+	spec.Table = ""                   // It is a string in the spec, but an object in the settings.
+	spec.Pod = v1beta1.PodOverrides{} // It is large and holds no settings.
 	data, err := json.Marshal(spec)
 	if err == nil {
 		err = json.Unmarshal(data, &s)
@@ -96,14 +95,15 @@ func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
 	}
 	s.Fleet = settings.Fleet{Namespace: relay.Namespace, Name: relay.Name, UID: string(relay.UID)}
 	s.Table = settings.Table(relay.Spec.EffectiveTable())
+	// These defaults are left out, so that writing one into the spec does not replace the relays.
 	if s.WakeUp.Mode == settings.WakeUpAuto {
-		s.WakeUp.Mode = "" // It is the default, and a relay image that predates the value would refuse it.
+		s.WakeUp.Mode = ""
 	}
 	if s.Delivery == settings.AtLeastOnce {
-		s.Delivery = "" // This default is omitted too, so that an older image refuses only ExactlyOnce.
+		s.Delivery = ""
 	}
 	if s.Kafka.Partitioner == settings.Murmur2 {
-		s.Kafka.Partitioner = "" // Naming the default neither rolls the fleet nor stops an older image.
+		s.Kafka.Partitioner = ""
 	}
 	setDatabaseFiles(&s.Database, spec.Database)
 	setKafkaFiles(&s.Kafka, spec.Kafka)
@@ -119,19 +119,9 @@ func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
 	return s, nil
 }
 
-// destinationVariable encodes spec.destination for the relays' environment. It returns "" if
-// neither protect nor replaces is set, so that pods from before this feature need no restart.
-func destinationVariable(d v1alpha1.Destination) string {
-	if !d.IsProtected() && d.Replaces == nil {
-		return ""
-	}
-	data, _ := json.Marshal(d)                         // API types always encode.
-	return strings.ReplaceAll(string(data), "$", "$$") // The kubelet would expand $(NAME).
-}
-
 // RequiredSubjects returns the schema registry subjects without which the relays do not start.
-func RequiredSubjects(spec *v1alpha1.OutboxRelaySpec) []string {
-	s, err := settingsOf(&v1alpha1.OutboxRelay{Spec: *spec})
+func RequiredSubjects(spec *v1beta1.OutboxRelaySpec) []string {
+	s, err := settingsOf(&v1beta1.OutboxRelay{Spec: *spec})
 	if err != nil || s.SchemaRegistry == nil {
 		return nil
 	}
@@ -139,22 +129,22 @@ func RequiredSubjects(spec *v1alpha1.OutboxRelaySpec) []string {
 }
 
 // LacksPin reports whether the relays label already encoded Avro payloads with the latest schema
-// version, because the spec pins none.
-func LacksPin(spec *v1alpha1.OutboxRelaySpec) bool {
-	s, err := settingsOf(&v1alpha1.OutboxRelay{Spec: *spec})
+// version, because the spec pins none for their subject.
+func LacksPin(spec *v1beta1.OutboxRelaySpec) bool {
+	s, err := settingsOf(&v1beta1.OutboxRelay{Spec: *spec})
 	return err == nil && s.SchemaRegistry != nil && s.SchemaRegistry.LacksPin(spec.EffectiveTopic())
 }
 
-func headerFile(h v1alpha1.HTTPHeader) string { return "header-" + h.Name }
+func headerFile(h v1beta1.HTTPHeader) string { return "header-" + h.Name }
 
-func setHeaderFiles(directory string, to []settings.HTTPHeader, from []v1alpha1.HTTPHeader) {
+func setHeaderFiles(directory string, to []settings.HTTPHeader, from []v1beta1.HTTPHeader) {
 	for i, h := range from {
 		to[i].ValueFile = pathIf(h.ValueFrom != nil, directory, headerFile(h))
 	}
 }
 
 func setHTTPFiles(
-	directory string, t *settings.HTTPTLS, a *settings.HTTPAuthentication, tls *v1alpha1.HTTPTLS, login *v1alpha1.HTTPAuthentication,
+	directory string, t *settings.HTTPTLS, a *settings.HTTPAuthentication, tls *v1beta1.HTTPTLS, login *v1beta1.HTTPAuthentication,
 ) {
 	if tls != nil {
 		var files settings.TLS
@@ -168,7 +158,7 @@ func setHTTPFiles(
 	}
 }
 
-func setDatabaseFiles(d *settings.Database, spec v1alpha1.Database) {
+func setDatabaseFiles(d *settings.Database, spec v1beta1.Database) {
 	d.URIFile = pathIf(spec.Host == "", databaseDirectory, uriFile)
 	d.UsernameFile = pathIf(spec.UsernameFrom != nil, databaseDirectory, usernameFile)
 	d.PasswordFile = pathIf(spec.PasswordFrom != nil, databaseDirectory, passwordFile)
@@ -176,7 +166,7 @@ func setDatabaseFiles(d *settings.Database, spec v1alpha1.Database) {
 	setTLSFiles(&d.TLS, databaseDirectory, spec.TLS.CAFrom, spec.TLS.ClientCertificateFrom)
 }
 
-func setKafkaFiles(k *settings.Kafka, spec v1alpha1.Kafka) {
+func setKafkaFiles(k *settings.Kafka, spec v1beta1.Kafka) {
 	if spec.TLS != nil {
 		setTLSFiles(k.TLS, kafkaDirectory, spec.TLS.CAFrom, spec.TLS.ClientCertificateFrom)
 	}
@@ -194,7 +184,7 @@ func setKafkaFiles(k *settings.Kafka, spec v1alpha1.Kafka) {
 	}
 }
 
-func setTLSFiles(t *settings.TLS, directory string, ca *v1alpha1.CertificateSource, client *v1alpha1.ClientCertificateSource) {
+func setTLSFiles(t *settings.TLS, directory string, ca *v1beta1.CertificateSource, client *v1beta1.ClientCertificateSource) {
 	t.CAFile = pathIf(ca != nil, directory, caFile)
 	t.CertificateFile = pathIf(client != nil, directory, certificateFile)
 	t.PrivateKeyFile = pathIf(client != nil, directory, privateKeyFile)

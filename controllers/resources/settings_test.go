@@ -13,7 +13,6 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -26,12 +25,11 @@ func TestSettingsNameExactlyTheMountedFiles(t *testing.T) {
 	for _, sample := range samples {
 		data, err := os.ReadFile(sample)
 		require.NoError(t, err)
-		var r v1alpha1.OutboxRelay
+		var r v1beta1.OutboxRelay
 		require.NoError(t, yaml.Unmarshal(data, &r))
 		v1beta1.SetDefaults(&r.Spec)
 		s, err := RenderSettings(&r)
 		require.NoError(t, err)
-		require.NotContains(t, string(s.Content), "destination:", "a pinned older image would refuse the key")
 		require.ElementsMatch(t, projectedFiles(&r), path.FindAllString(string(s.Content), -1), sample)
 		if a := r.Spec.Kafka.Authentication; a != nil {
 			for name, value := range ptr.Deref(a.Extensions, nil) {
@@ -44,7 +42,7 @@ func TestSettingsNameExactlyTheMountedFiles(t *testing.T) {
 func TestOnlyAnotherPartitionerChangesTheSettings(t *testing.T) {
 	data, err := os.ReadFile("../../config/samples/provision.yaml")
 	require.NoError(t, err)
-	var r v1alpha1.OutboxRelay
+	var r v1beta1.OutboxRelay
 	require.NoError(t, yaml.Unmarshal(data, &r))
 	v1beta1.SetDefaults(&r.Spec)
 	inputs := ProvisionInputs(r.Spec.DeepCopy())
@@ -60,7 +58,7 @@ func TestOnlyAnotherPartitionerChangesTheSettings(t *testing.T) {
 	require.Contains(t, render("FNV1a"), "partitioner: FNV1a")
 }
 
-func projectedFiles(r *v1alpha1.OutboxRelay) (paths []string) {
+func projectedFiles(r *v1beta1.OutboxRelay) (paths []string) {
 	for _, volume := range volumes(r, Fleet{}) {
 		if volume.Projected == nil {
 			continue
@@ -85,7 +83,7 @@ func projectedFiles(r *v1alpha1.OutboxRelay) (paths []string) {
 
 // settingsOf matches fields by their JSON path, which the compiler cannot check.
 func TestEverySettingHasItsPathInTheSpec(t *testing.T) {
-	inSpec := jsonPaths("", reflect.TypeFor[v1alpha1.OutboxRelaySpec]())
+	inSpec := jsonPaths("", reflect.TypeFor[v1beta1.OutboxRelaySpec]())
 	setByOperator := regexp.MustCompile(`^\.(version$|fleet\.|table\.)|File$`)
 	for _, path := range jsonPaths("", reflect.TypeFor[settings.Settings]()) {
 		require.Equal(t, !setByOperator.MatchString(path), slices.Contains(inSpec, path), path)
@@ -110,8 +108,8 @@ func jsonPaths(prefix string, t reflect.Type) (paths []string) {
 // A relay image that predates Auto must read the file, and an unset mode must not become Poll.
 func TestWakeUpModeAutoIsNotRendered(t *testing.T) {
 	t.Parallel()
-	for mode, usesTrigger := range map[string]bool{"": true, v1alpha1.WakeUpAuto: true, v1alpha1.WakeUpPoll: false} {
-		rendered, err := RenderSettings(relay(func(r *v1alpha1.OutboxRelay) { r.Spec.WakeUp.Mode = mode }))
+	for mode, usesTrigger := range map[string]bool{"": true, v1beta1.WakeUpAuto: true, v1beta1.WakeUpPoll: false} {
+		rendered, err := RenderSettings(relay(func(r *v1beta1.OutboxRelay) { r.Spec.WakeUp.Mode = mode }))
 		require.NoError(t, err)
 		require.Equal(t, usesTrigger, !strings.Contains(string(rendered.Content), "wakeUp"), mode)
 		parsed, err := settings.Parse(rendered.Content)
@@ -125,13 +123,13 @@ func TestWakeUpModeAutoIsNotRendered(t *testing.T) {
 func TestOnlyExactlyOnceChangesTheSettingsFile(t *testing.T) {
 	t.Parallel()
 	render := func(delivery string) string {
-		rendered, err := RenderSettings(relay(func(r *v1alpha1.OutboxRelay) {
-			r.Spec.Mapping.Preset, r.Spec.Delivery = v1alpha1.PresetQueue, delivery
+		rendered, err := RenderSettings(relay(func(r *v1beta1.OutboxRelay) {
+			r.Spec.Mapping.Preset, r.Spec.Delivery = v1beta1.PresetQueue, delivery
 		}))
 		require.NoError(t, err)
 		return string(rendered.Content)
 	}
 	require.NotContains(t, render(""), "delivery")
-	require.Equal(t, render(""), render(v1alpha1.DeliveryAtLeastOnce))
-	require.Contains(t, render(v1alpha1.DeliveryExactlyOnce), "\ndelivery: ExactlyOnce\n")
+	require.Equal(t, render(""), render(v1beta1.DeliveryAtLeastOnce))
+	require.Contains(t, render(v1beta1.DeliveryExactlyOnce), "\ndelivery: ExactlyOnce\n")
 }

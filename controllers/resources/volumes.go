@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // credentialVolume holds the credential files of one dependency. It is mounted in a directory named
@@ -18,7 +18,7 @@ type credentialVolume struct {
 }
 
 // credentialVolumes returns a volume for each dependency that has credential files.
-func credentialVolumes(spec *v1alpha1.OutboxRelaySpec) []credentialVolume {
+func credentialVolumes(spec *v1beta1.OutboxRelaySpec) []credentialVolume {
 	all := []credentialVolume{{databaseVolume, databaseFiles(spec.Database)}, {kafkaVolume, kafkaFiles(spec.Kafka)}}
 	if r := spec.SchemaRegistry; r != nil {
 		all = append(all, credentialVolume{registryVolume, httpFiles(r.TLS, r.Authentication, r.Headers)})
@@ -29,7 +29,7 @@ func credentialVolumes(spec *v1alpha1.OutboxRelaySpec) []credentialVolume {
 	return slices.DeleteFunc(all, func(v credentialVolume) bool { return len(v.files.Sources) == 0 })
 }
 
-func volumes(relay *v1alpha1.OutboxRelay, fleet Fleet) []*applycorev1.VolumeApplyConfiguration {
+func volumes(relay *v1beta1.OutboxRelay, fleet Fleet) []*applycorev1.VolumeApplyConfiguration {
 	all := []*applycorev1.VolumeApplyConfiguration{
 		applycorev1.Volume().WithName(settingsVolume).WithConfigMap(applycorev1.ConfigMapVolumeSource().WithName(fleet.Settings)),
 	}
@@ -39,7 +39,7 @@ func volumes(relay *v1alpha1.OutboxRelay, fleet Fleet) []*applycorev1.VolumeAppl
 	return all
 }
 
-func mounts(relay *v1alpha1.OutboxRelay) []*applycorev1.VolumeMountApplyConfiguration {
+func mounts(relay *v1beta1.OutboxRelay) []*applycorev1.VolumeMountApplyConfiguration {
 	mount := func(name string) *applycorev1.VolumeMountApplyConfiguration {
 		return applycorev1.VolumeMount().WithName(name).WithMountPath(mountRoot + name).WithReadOnly(true)
 	}
@@ -53,8 +53,8 @@ func mounts(relay *v1alpha1.OutboxRelay) []*applycorev1.VolumeMountApplyConfigur
 // databaseFiles returns the volume with the database's credentials. It projects only the named
 // keys. Sources are optional, so a relay can start and report a missing one. The volume is mounted
 // as a directory, because subPath mounts are not updated.
-func databaseFiles(database v1alpha1.Database) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
-	var uri *v1alpha1.SecretSource
+func databaseFiles(database v1beta1.Database) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
+	var uri *v1beta1.SecretSource
 	if database.Host == "" {
 		uri = &database.URIFrom
 	}
@@ -68,7 +68,7 @@ func databaseFiles(database v1alpha1.Database) *applycorev1.ProjectedVolumeSourc
 }
 
 // kafkaFiles returns the volume with the broker's credentials, built as in databaseFiles.
-func kafkaFiles(kafka v1alpha1.Kafka) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
+func kafkaFiles(kafka v1beta1.Kafka) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
 	var all []*applycorev1.VolumeProjectionApplyConfiguration
 	if t := kafka.TLS; t != nil {
 		all = append(all, certificates(t.CAFrom, caFile), clientCertificate(t.ClientCertificateFrom))
@@ -87,7 +87,7 @@ func kafkaFiles(kafka v1alpha1.Kafka) *applycorev1.ProjectedVolumeSourceApplyCon
 }
 
 func httpFiles(
-	t *v1alpha1.HTTPTLS, a *v1alpha1.HTTPAuthentication, headers []v1alpha1.HTTPHeader,
+	t *v1beta1.HTTPTLS, a *v1beta1.HTTPAuthentication, headers []v1beta1.HTTPHeader,
 ) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
 	var all []*applycorev1.VolumeProjectionApplyConfiguration
 	if t != nil {
@@ -115,14 +115,14 @@ func projectedVolume(sources ...*applycorev1.VolumeProjectionApplyConfiguration)
 	return volume
 }
 
-func secretSourceFile(source *v1alpha1.SecretSource, path string) *applycorev1.VolumeProjectionApplyConfiguration {
+func secretSourceFile(source *v1beta1.SecretSource, path string) *applycorev1.VolumeProjectionApplyConfiguration {
 	if source == nil {
 		return nil
 	}
 	return secretFile(source.SecretKeyRef, path)
 }
 
-func certificates(source *v1alpha1.CertificateSource, path string) *applycorev1.VolumeProjectionApplyConfiguration {
+func certificates(source *v1beta1.CertificateSource, path string) *applycorev1.VolumeProjectionApplyConfiguration {
 	switch {
 	case source == nil:
 		return nil
@@ -136,7 +136,7 @@ func certificates(source *v1alpha1.CertificateSource, path string) *applycorev1.
 	return nil
 }
 
-func clientCertificate(source *v1alpha1.ClientCertificateSource) *applycorev1.VolumeProjectionApplyConfiguration {
+func clientCertificate(source *v1beta1.ClientCertificateSource) *applycorev1.VolumeProjectionApplyConfiguration {
 	if source == nil {
 		return nil
 	}
@@ -148,7 +148,7 @@ func clientCertificate(source *v1alpha1.ClientCertificateSource) *applycorev1.Vo
 			applycorev1.KeyToPath().WithKey(cmp.Or(ref.PrivateKeyKey, corev1.TLSPrivateKeyKey)).WithPath(privateKeyFile)))
 }
 
-func secretFile(ref v1alpha1.KeyReference, path string) *applycorev1.VolumeProjectionApplyConfiguration {
+func secretFile(ref v1beta1.KeyReference, path string) *applycorev1.VolumeProjectionApplyConfiguration {
 	return applycorev1.VolumeProjection().WithSecret(applycorev1.SecretProjection().
 		WithName(ref.Name).WithOptional(true).
 		WithItems(applycorev1.KeyToPath().WithKey(ref.Key).WithPath(path)))

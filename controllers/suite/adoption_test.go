@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
@@ -91,12 +91,12 @@ func TestPodsCanBeRestored(t *testing.T) {
 func TestRestoredFleetIsAdopted(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	o := f.outbox(func(o *v1alpha1.OutboxRelay) {
-		o.Spec.NetworkPolicy.Mode, o.Spec.Pod.Labels = v1alpha1.ModeCreate, map[string]v1alpha1.LabelValue{"team": "shop"}
+	o := f.outbox(func(o *v1beta1.OutboxRelay) {
+		o.Spec.NetworkPolicy.Mode, o.Spec.Pod.Labels = v1beta1.ModeCreate, map[string]v1beta1.LabelValue{"team": "shop"}
 	})
 	f.create(o)
 	stop := f.startOperator()
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
 	stop()
 	for _, object := range append(f.children(), o) {
 		f.restore(object)
@@ -108,7 +108,7 @@ func TestRestoredFleetIsAdopted(t *testing.T) {
 	f.pod(o, func(r *report.Report) { r.Table.Code = problem.TableOwnedBy })
 
 	f.startOperator()
-	f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, string(problem.RelaysOfBefore))
+	f.waitFor(v1beta1.ConditionReconciling, metav1.ConditionTrue, string(problem.RelaysOfBefore))
 	require.Len(t, f.children(), 6, "one of each kind, and the settings of both uids")
 	for _, object := range f.children() {
 		require.True(t, metav1.IsControlledBy(object, o), "%T %s", object, object.GetName())
@@ -120,7 +120,7 @@ func TestRestoredFleetIsAdopted(t *testing.T) {
 	require.Equal(t, "100%", d.Spec.Strategy.RollingUpdate.MaxUnavailable.String())
 
 	require.NoError(t, admin.Delete(t.Context(), adopted))
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Suspend, s.Pod.Labels = true, nil })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Suspend, s.Pod.Labels = true, nil })
 	f.waitForReplicas(0)
 	require.NotContains(t, f.deployment().Spec.Template.Labels, "team")
 	require.Eventually(t, func() bool { return f.deployment().Spec.Strategy.RollingUpdate.MaxUnavailable.String() == "0" }, waitTimeout, waitInterval)
@@ -130,13 +130,13 @@ func TestSuspendedFleetNamesAnUnmanagedRelay(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	pod := f.podOf(relayTemplate(t, f.outbox()))
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Suspend = true }))
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) { o.Spec.Suspend = true }))
 	f.startOperator()
 	f.markDeployed(0)
-	require.Contains(t, f.waitFor(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, conditions.ReasonUnmanagedRelays).Message, pod.Name)
-	require.Contains(t, f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonSuspended).Message, pod.Name)
+	require.Contains(t, f.waitFor(v1beta1.ConditionAvailable, metav1.ConditionUnknown, conditions.ReasonUnmanagedRelays).Message, pod.Name)
+	require.Contains(t, f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonSuspended).Message, pod.Name)
 	require.NoError(t, admin.Delete(t.Context(), pod))
-	f.waitFor(v1alpha1.ConditionAvailable, metav1.ConditionTrue, conditions.ReasonSuspended)
+	f.waitFor(v1beta1.ConditionAvailable, metav1.ConditionTrue, conditions.ReasonSuspended)
 }
 
 func TestAdoptionLeavesOtherObjectsAlone(t *testing.T) {
@@ -167,7 +167,7 @@ func TestRestoredReplayAdoptsItsJobsAndRunsAgain(t *testing.T) {
 	f.create(f.outbox())
 	stop := f.startOperator()
 	dryRun := f.job("again-dry-run", "")
-	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.Execute = true })
+	f.change(func(s *v1beta1.OutboxReplaySpec) { s.Execute = true })
 	job := f.job("again-replay", "")
 	stop()
 	f.completeJob(job, f.startJob(job, report.Replay{}), report.Replay{Done: true})

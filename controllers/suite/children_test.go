@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -95,16 +95,16 @@ func TestForeignObjectIsNotAdopted(t *testing.T) {
 	f.create(foreign)
 	f.create(f.outbox())
 	f.startOperator()
-	c := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonForeignObject)
+	c := f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonForeignObject)
 	require.Equal(t, `Deployment "orders-relay" exists and does not belong to this resource: `+
 		`delete or rename it, or rename the resource`, c.Message)
 	require.Equal(t, status.FailedStatus, f.kstatus())
 	require.Equal(t, foreign.ResourceVersion, f.deployment().ResourceVersion)
 
 	require.NoError(t, admin.Delete(t.Context(), foreign))
-	f.wait("no longer stalled", func(o *v1alpha1.OutboxRelay) bool {
+	f.wait("no longer stalled", func(o *v1beta1.OutboxRelay) bool {
 		for _, c := range o.Status.Conditions {
-			if c.Type == v1alpha1.ConditionStalled {
+			if c.Type == v1beta1.ConditionStalled {
 				return false
 			}
 		}
@@ -125,7 +125,7 @@ func TestThreeSettingsAreKept(t *testing.T) {
 		base := o.DeepCopy()
 		o.Spec.BatchSize = 100 + batch
 		require.NoError(t, admin.Patch(t.Context(), o, client.MergeFrom(base)))
-		f.wait("observed", func(got *v1alpha1.OutboxRelay) bool { return got.Status.ObservedGeneration == o.Generation })
+		f.wait("observed", func(got *v1beta1.OutboxRelay) bool { return got.Status.ObservedGeneration == o.Generation })
 		// Creation times have whole seconds and must differ.
 		time.Sleep(1100 * time.Millisecond)
 	}
@@ -159,19 +159,19 @@ func TestInvalidSettingsAreNotRolledOut(t *testing.T) { //nolint:paralleltest //
 	}, waitTimeout, waitInterval, "the server works with the changed schema")
 	restore()
 	require.Eventually(t, func() bool {
-		o := f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name, o.Spec.Mapping.Columns.Key = "newer", new("a\x00b") })
+		o := f.outbox(func(o *v1beta1.OutboxRelay) { o.Name, o.Spec.Mapping.Columns.Key = "newer", new("a\x00b") })
 		return admin.Create(t.Context(), o, client.DryRunAll) != nil
 	}, waitTimeout, waitInterval, "and with the old one again")
 
 	f.startOperator()
-	stalled := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, "SettingsInvalid")
+	stalled := f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, "SettingsInvalid")
 	require.Contains(t, stalled.Message, "mapping.columns.key: must not contain a NUL byte")
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, "SettingsInvalid")
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionFalse, "SettingsInvalid")
 	require.Equal(t, before.Generation, f.deployment().Generation)
 
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Mapping.Columns.Key = nil })
-	f.wait("no Stalled any more", func(o *v1alpha1.OutboxRelay) bool {
-		return meta.FindStatusCondition(o.Status.Conditions, v1alpha1.ConditionStalled) == nil
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Mapping.Columns.Key = nil })
+	f.wait("no Stalled any more", func(o *v1beta1.OutboxRelay) bool {
+		return meta.FindStatusCondition(o.Status.Conditions, v1beta1.ConditionStalled) == nil
 	})
 }
 
@@ -216,7 +216,7 @@ func TestRemovedLabelsAndAnnotationsAreRestored(t *testing.T) {
 	f.pod(o, noProblem)
 	f.startOperator()
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 	for _, object := range []client.Object{&appsv1.Deployment{}, &policyv1.PodDisruptionBudget{}} {
 		require.Eventually(t, func() bool { return f.child(object) }, waitTimeout, waitInterval)
 		before := object.DeepCopyObject().(client.Object)
@@ -253,7 +253,7 @@ func TestDisruptionBudgetAllowsOneEviction(t *testing.T) {
 func TestNetworkPolicyFollowsSpec(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.NetworkPolicy.Mode = v1alpha1.ModeCreate }))
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) { o.Spec.NetworkPolicy.Mode = v1beta1.ModeCreate }))
 	f.startOperator()
 	var policy networkingv1.NetworkPolicy
 	require.Eventually(t, func() bool { return f.child(&policy) }, waitTimeout, waitInterval)
@@ -261,6 +261,6 @@ func TestNetworkPolicyFollowsSpec(t *testing.T) {
 	require.Equal(t, "relayfleet-system", policy.Spec.Ingress[0].From[0].NamespaceSelector.MatchLabels["kubernetes.io/metadata.name"])
 	require.Equal(t, []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}, policy.Spec.PolicyTypes, "egress is open")
 
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.NetworkPolicy = v1alpha1.NetworkPolicy{} })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.NetworkPolicy = v1beta1.NetworkPolicy{} })
 	require.Eventually(t, func() bool { return !f.child(&policy) }, waitTimeout, waitInterval)
 }

@@ -11,7 +11,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -29,6 +29,6 @@ func TestForeignNetworkPolicyIsKept(t *testing.T) {
 	f.markDeployed(1)
 	f.waitForPolls(2)
 	require.True(t, f.child(&networkingv1.NetworkPolicy{}))
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.NetworkPolicy.Mode = v1alpha1.ModeCreate })
-	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonForeignObject)
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.NetworkPolicy.Mode = v1beta1.ModeCreate })
+	f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonForeignObject)
 }

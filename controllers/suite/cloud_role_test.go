@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 )
@@ -27,8 +27,8 @@ func TestCloudRoleIsBoundToTheFleetsOwnAccountUnlessForbidden(t *testing.T) {
 	t.Parallel()
 	const role = "arn:aws:iam::111122223333:role/orders"
 	f := newFixture(t)
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) {
-		o.Spec.ServiceAccount = &v1alpha1.ServiceAccount{AWS: &v1alpha1.AWSRole{RoleARN: role}}
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) {
+		o.Spec.ServiceAccount = &v1beta1.ServiceAccount{AWS: &v1beta1.AWSRole{RoleARN: role}}
 	}))
 	var account corev1.ServiceAccount
 	awaitRole := func(wanted string) {
@@ -44,21 +44,21 @@ func TestCloudRoleIsBoundToTheFleetsOwnAccountUnlessForbidden(t *testing.T) {
 	require.Equal(t, account.Name, first.Spec.Template.Spec.ServiceAccountName)
 	require.False(t, *account.AutomountServiceAccountToken)
 
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.ServiceAccount.AWS.RoleARN += "-2" })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.ServiceAccount.AWS.RoleARN += "-2" })
 	awaitRole(role + "-2")
 	require.Eventually(t, func() bool { return f.deployment().Generation > first.Generation }, waitTimeout, waitInterval, "only new pods get the role")
 
 	stop()
 	f.startOperator(func(o *manager.Options) { o.Limits.ForbidCloudRoles = true })
-	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonCloudRoleForbidden)
+	f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonCloudRoleForbidden)
 	awaitRole("")
 }
 
-func useAzureAndGoogle(o *v1alpha1.OutboxRelay) {
-	o.Spec.Database.TLS = v1alpha1.DatabaseTLS{}
-	o.Spec.Database.Identity = &v1alpha1.Identity{Azure: &v1alpha1.AzureIdentity{TenantID: azureID, ClientID: azureID}}
-	o.Spec.Kafka.TLS = &v1alpha1.KafkaTLS{}
-	o.Spec.Kafka.Authentication = &v1alpha1.KafkaAuthentication{Type: "OAUTHBEARER", Identity: &v1alpha1.Identity{Google: &v1alpha1.GoogleIdentity{
+func useAzureAndGoogle(o *v1beta1.OutboxRelay) {
+	o.Spec.Database.TLS = v1beta1.DatabaseTLS{}
+	o.Spec.Database.Identity = &v1beta1.Identity{Azure: &v1beta1.AzureIdentity{TenantID: azureID, ClientID: azureID}}
+	o.Spec.Kafka.TLS = &v1beta1.KafkaTLS{}
+	o.Spec.Kafka.Authentication = &v1beta1.KafkaAuthentication{Type: "OAUTHBEARER", Identity: &v1beta1.Identity{Google: &v1beta1.GoogleIdentity{
 		ServiceAccount: googleAccount, Provider: googleProvider,
 	}}}
 }
@@ -96,7 +96,7 @@ func TestTokensForAzureAndGoogleAreProjectedUnlessForbidden(t *testing.T) {
 
 	stop()
 	stop = f.startOperator(func(o *manager.Options) { o.Limits.ForbidCloudRoles = true })
-	f.fixture.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonCloudRoleForbidden)
+	f.fixture.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonCloudRoleForbidden)
 	awaitAudiences(nil)
 	require.Equal(t, "100%", f.deployment().Spec.Strategy.RollingUpdate.MaxUnavailable.String(), "the pods that have a token would stay")
 	f.waitFor(conditions.ReasonCloudRoleForbidden)
@@ -114,10 +114,10 @@ func TestTokensForAzureAndGoogleAreProjectedUnlessForbidden(t *testing.T) {
 
 func TestReplayOfAFleetWithAForbiddenCloudRoleGetsNoJob(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(*v1alpha1.OutboxRelay){
+	for name, change := range map[string]func(*v1beta1.OutboxRelay){
 		"Azure and Google": useAzureAndGoogle,
-		"AWS": func(o *v1alpha1.OutboxRelay) {
-			o.Spec.ServiceAccount = &v1alpha1.ServiceAccount{AWS: &v1alpha1.AWSRole{RoleARN: "arn:aws:iam::111122223333:role/orders"}}
+		"AWS": func(o *v1beta1.OutboxRelay) {
+			o.Spec.ServiceAccount = &v1beta1.ServiceAccount{AWS: &v1beta1.AWSRole{RoleARN: "arn:aws:iam::111122223333:role/orders"}}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -136,7 +136,7 @@ func TestReplayOfAFleetWithAForbiddenCloudRoleGetsNoJob(t *testing.T) {
 func TestFleetWithAnotherProblemLosesItsForbiddenTokensAndItsProvisionJob(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name = "a" }))
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) { o.Name = "a" }))
 	f.create(f.outbox(useAzureAndGoogle))
 	hasJobWithToken := func() bool {
 		var jobs batchv1.JobList
@@ -147,13 +147,13 @@ func TestFleetWithAnotherProblemLosesItsForbiddenTokensAndItsProvisionJob(t *tes
 	}
 	stop := f.startOperator()
 	f.markDeployed(1)
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Provision.Topic = &v1alpha1.ProvisionTopic{} })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Provision.Topic = &v1beta1.ProvisionTopic{} })
 	require.Eventually(t, hasJobWithToken, waitTimeout, waitInterval)
 	require.NotEmpty(t, tokenAudiences(f.deployment().Spec.Template.Spec))
 
 	stop()
 	f.startOperator(func(o *manager.Options) { o.Limits.ForbidCloudRoles, o.Limits.Fleets = true, 1 })
-	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonTooManyFleets)
+	f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonTooManyFleets)
 	require.Empty(t, tokenAudiences(f.deployment().Spec.Template.Spec))
 	require.False(t, hasJobWithToken())
 }

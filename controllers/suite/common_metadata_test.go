@@ -20,7 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 const (
@@ -94,14 +94,14 @@ func (f *fixture) waitForMetadata(count int, labels, annotations map[string]stri
 
 func (f *fixture) setCommonMetadata(labels, annotations map[string]string) {
 	f.Helper()
-	common := v1alpha1.CommonMetadata{Labels: map[string]v1alpha1.LabelValue{}, Annotations: map[string]v1alpha1.AnnotationValue{}}
+	common := v1beta1.CommonMetadata{Labels: map[string]v1beta1.LabelValue{}, Annotations: map[string]v1beta1.AnnotationValue{}}
 	for key, value := range labels {
-		common.Labels[key] = v1alpha1.LabelValue(value)
+		common.Labels[key] = v1beta1.LabelValue(value)
 	}
 	for key, value := range annotations {
-		common.Annotations[key] = v1alpha1.AnnotationValue(value)
+		common.Annotations[key] = v1beta1.AnnotationValue(value)
 	}
-	f.edit("orders", func(s *v1alpha1.OutboxRelaySpec) { s.CommonMetadata = common })
+	f.edit("orders", func(s *v1beta1.OutboxRelaySpec) { s.CommonMetadata = common })
 }
 
 func TestRemovedCommonMetadataLeavesOnlyTheKeysOfOthers(t *testing.T) {

@@ -11,13 +11,13 @@ import (
 )
 
 // explain returns the output of kubectl explain for the spec of a kind.
-func (k kind) explain(t *testing.T, version string) (output string) {
+func (k kind) explain(t *testing.T) (output string) {
 	t.Helper()
 	cache := t.TempDir()
 	// The API server publishes the schema a moment after it serves the kind.
 	require.Eventually(t, func() bool {
 		data, err := exec.CommandContext(t.Context(), kubectl, "--kubeconfig", adminKubeconfig, "--cache-dir", cache,
-			"explain", k.plural+".spec", "--api-version", "outbox.relayfleet.io/"+version).Output()
+			"explain", k.plural+".spec").Output()
 		output = string(data)
 		return err == nil
 	}, waitTimeout, waitInterval)
@@ -43,12 +43,10 @@ func TestExplainPrintsWholeParagraphs(t *testing.T) {
 	needAPIServer(t)
 	forEachKind(t, func(t *testing.T, k kind) {
 		t.Helper()
-		// v1alpha1 lists its fields without descriptions: see hack/versions.
-		alpha, beta := k.explain(t, "v1alpha1"), k.explain(t, "v1beta1")
-		require.Empty(t, stubs(alpha+beta))
-		for name, field := range k.specSchema(t).Properties {
-			require.Contains(t, alpha, "\n  "+name+"\t")
-			require.Contains(t, strings.Join(strings.Fields(beta), " "), strings.Join(strings.Fields(field.Description), " "))
+		output := k.explain(t)
+		require.Empty(t, stubs(output))
+		for _, field := range k.specSchema(t).Properties {
+			require.Contains(t, strings.Join(strings.Fields(output), " "), strings.Join(strings.Fields(field.Description), " "))
 		}
 		eachField(k.schema(t), "", func(path string, field apiextensionsv1.JSONSchemaProps, _ bool) {
 			require.NotRegexp(t, `(?m)^\w.*\n\w`, field.Description, path)

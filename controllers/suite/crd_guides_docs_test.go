@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/docs"
@@ -26,7 +26,7 @@ func TestSpecsOfTheGuidesAreAdmitted(t *testing.T) {
 		require.NoError(t, yaml.UnmarshalStrict([]byte(blocks[name].Code), &fields))
 		require.NotEmpty(t, fields, name)
 		maps.Copy(written.Object["spec"].(map[string]any), fields)
-		var relay v1alpha1.OutboxRelay
+		var relay v1beta1.OutboxRelay
 		require.NoError(t, yaml.UnmarshalStrict(must(yaml.Marshal(written)), &relay), name)
 		require.NoError(t, admit(t.Context(), t, written), name)
 		_, err := resources.RenderSettings(&relay)

@@ -210,6 +210,7 @@ func invalidRelays(t *testing.T) []invalid {
 		{name: "filter without values", change: spec(object("column", "a"), "mapping", "filter"), want: "values: Required value"},
 		{name: "order unknown", change: spec("Global", "ordering", "mode"), want: `supported values: "None", "Key"`},
 		{name: "order and priority", change: both(spec(object("mode", "Key"), "ordering"), spec(object("enabled", true), "priority")), want: "priority cannot be combined with ordering mode Key"},
+		{name: "encoded Avro without a pin", change: spec(object("url", "http://registry", "avroInput", "Binary"), "schemaRegistry"), want: "avroInput Binary needs versions"},
 		{name: "no order in rows", change: both(spec(object(), "ordering"), spec("Relayfleet", "mapping", "preset")), want: "is required with claims in rows"},
 		{name: "table order in rows", change: both(spec("Table", "ordering", "mode"), spec("Relayfleet", "mapping", "preset")), want: "ordering mode Table needs claims by shard"},
 		{name: "order without a key", change: both(spec(object("mode", "Key"), "ordering"), spec(object("key", ""), "mapping", "columns")), want: "ordering mode Key needs a key"},

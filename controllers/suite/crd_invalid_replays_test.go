@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // replay is a valid OutboxReplay.
@@ -23,7 +23,7 @@ spec:
   reason: the consumer's bug is fixed
   requestedBy: the payments team
 `), &object.Object))
-	object.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind("OutboxReplay"))
+	object.SetGroupVersionKind(v1beta1.SchemeGroupVersion.WithKind("OutboxReplay"))
 	object.SetNamespace(namespace)
 	return object
 }

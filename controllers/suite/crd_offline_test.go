@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/admission"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -42,7 +42,7 @@ func admit(ctx context.Context, t require.TestingT, object *unstructured.Unstruc
 
 // settingsProblems requires that the API server has let only mistakes pass that depend on a preset.
 func settingsProblems(t require.TestingT, stored *unstructured.Unstructured) error {
-	var relay v1alpha1.OutboxRelay
+	var relay v1beta1.OutboxRelay
 	require.NoError(t, yaml.Unmarshal(must(yaml.Marshal(stored)), &relay))
 	_, err := resources.RenderSettings(&relay)
 	if err != nil {

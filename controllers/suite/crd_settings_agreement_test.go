@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
@@ -47,7 +47,7 @@ func requireAgreement(t *testing.T, draw func(*rapid.T, map[string]any)) {
 			draw(rt, written.Object["spec"].(map[string]any))
 			data, err := yaml.Marshal(written)
 			require.NoError(rt, err)
-			var relay v1alpha1.OutboxRelay
+			var relay v1beta1.OutboxRelay
 			require.NoError(rt, yaml.UnmarshalStrict(data, &relay))
 			rendered, unreadable := resources.RenderSettings(&relay)
 			err = admit(t.Context(), rt, written)

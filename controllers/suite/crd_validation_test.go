@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 )
@@ -137,7 +137,7 @@ func TestValidObjectsAreAcceptedAndTheRelayReadsThem(t *testing.T) {
 			require.NoError(t, admit(t.Context(), t, written))
 			data, err := yaml.Marshal(written)
 			require.NoError(t, err)
-			var relay v1alpha1.OutboxRelay
+			var relay v1beta1.OutboxRelay
 			require.NoError(t, yaml.Unmarshal(data, &relay))
 			_, err = resources.RenderSettings(&relay)
 			require.NoError(t, err)
@@ -162,13 +162,13 @@ func object(fields ...any) map[string]any {
 	return o
 }
 
-func unstructuredOf(t *testing.T, o *v1alpha1.OutboxRelay) *unstructured.Unstructured {
+func unstructuredOf(t *testing.T, o *v1beta1.OutboxRelay) *unstructured.Unstructured {
 	t.Helper()
 	data, err := yaml.Marshal(o)
 	require.NoError(t, err)
 	object := &unstructured.Unstructured{}
 	require.NoError(t, yaml.Unmarshal(data, &object.Object))
-	object.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind("OutboxRelay"))
+	object.SetGroupVersionKind(v1beta1.SchemeGroupVersion.WithKind("OutboxRelay"))
 	unstructured.RemoveNestedField(object.Object, "status")
 	return object
 }
@@ -189,7 +189,7 @@ func TestStoredSampleHasNoDrift(t *testing.T) {
 			object := written.DeepCopy()
 			require.NoError(t, admin.Create(t.Context(), object, client.FieldValidation(metav1.FieldValidationStrict)))
 			require.Eventually(t, func() bool {
-				var read v1alpha1.OutboxRelay
+				var read v1beta1.OutboxRelay
 				require.NoError(t, admin.Get(context.Background(), client.ObjectKeyFromObject(&written), &read))
 				return read.Status.ObservedGeneration == 1
 			}, waitTimeout, waitInterval)

@@ -19,7 +19,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -30,14 +29,14 @@ const oldDefaults, newDefaults = "Relayfleet LZ4 false", "Queue None true"
 // versionedDefaults are the only schema defaults of a spec, with their values in v1beta1.
 var versionedDefaults = map[string]any{"mapping.preset": "Queue", "kafka.compression": "None", "destination.protect": true}
 
-func versionedFields(spec v1alpha1.OutboxRelaySpec) string {
+func versionedFields(spec v1beta1.OutboxRelaySpec) string {
 	return fmt.Sprint(spec.Mapping.Preset, " ", spec.Kafka.Compression, " ", *spec.Destination.Protect)
 }
 
 // manifest is the fixture's fleet in a version, as a user writes it.
-func (f *fixture) manifest(version string, change ...func(*v1alpha1.OutboxRelay)) *unstructured.Unstructured {
-	object := &unstructured.Unstructured{Object: must(runtime.DefaultUnstructuredConverter.ToUnstructured(f.outbox(change...)))}
-	object.SetAPIVersion(v1alpha1.SchemeGroupVersion.Group + "/" + version)
+func (f *fixture) manifest(version string, change ...func(*v1beta1.OutboxRelay)) *unstructured.Unstructured {
+	object := &unstructured.Unstructured{Object: must(runtime.DefaultUnstructuredConverter.ToUnstructured(f.minimal(change...)))}
+	object.SetAPIVersion(v1beta1.SchemeGroupVersion.Group + "/" + version)
 	object.SetKind("OutboxRelay")
 	return object
 }
@@ -56,9 +55,9 @@ func ownedFields(value any, by metav1.ManagedFieldsOperationType) map[string]any
 	return owned
 }
 
-// storeWithoutDefaults puts the fleet into etcd as the CRD of an earlier release has stored it
+// storeWithoutDefaults puts the fleet into etcd as v1alpha1 without its defaults, as it is stored
 // after a client-side apply, which is an update, or after a server-side one.
-func (f *fixture) storeWithoutDefaults(by metav1.ManagedFieldsOperationType, change ...func(*v1alpha1.OutboxRelay)) {
+func (f *fixture) storeWithoutDefaults(by metav1.ManagedFieldsOperationType, change ...func(*v1beta1.OutboxRelay)) {
 	object, manager := f.manifest("v1alpha1", change...), "kubectl"
 	if by == metav1.ManagedFieldsOperationUpdate {
 		manager = "kubectl-client-side-apply"
@@ -71,7 +70,7 @@ func (f *fixture) storeWithoutDefaults(by metav1.ManagedFieldsOperationType, cha
 	object.SetUID(types.UID("uid-in-" + f.namespace))
 	object.SetGeneration(1)
 	object.SetCreationTimestamp(metav1.Now())
-	putInEtcd(f.T, v1alpha1.SchemeGroupVersion.Group+"/outboxrelays/"+f.namespace+"/orders", must(json.Marshal(object)))
+	putInEtcd(f.T, v1beta1.SchemeGroupVersion.Group+"/outboxrelays/"+f.namespace+"/orders", must(json.Marshal(object)))
 	require.Eventually(f, func() bool { return admin.Get(f.Context(), client.ObjectKeyFromObject(object), object) == nil }, waitTimeout, waitInterval)
 }
 
@@ -91,38 +90,40 @@ func (f *fixture) tryKubectl(input *unstructured.Unstructured, args ...string) (
 	return string(output), err
 }
 
-func TestNewFleetGetsTheDefaultsOfItsVersion(t *testing.T) {
+func TestNewFleetsAndSettingsHaveTheSameDefaults(t *testing.T) {
 	t.Parallel()
-	withSiblings := func(o *v1alpha1.OutboxRelay) {
-		o.Spec.Mapping.Columns.Key, o.Spec.Destination.Replaces = new("aggregate"), &v1alpha1.Replaced{Topic: "old"}
+	withSiblings := func(o *v1beta1.OutboxRelay) {
+		o.Spec.Mapping.Columns.Key, o.Spec.Destination.Replaces = new("aggregate"), &v1beta1.Replaced{Topic: "old"}
 	}
-	for version, wanted := range map[string]string{"v1alpha1": oldDefaults, "v1beta1": newDefaults} {
-		for _, change := range []func(*v1alpha1.OutboxRelay){func(*v1alpha1.OutboxRelay) {}, withSiblings} {
-			f := newFixture(t)
-			f.create(f.manifest(version, change))
-			require.Equal(t, wanted, versionedFields(f.get().Spec), version)
-		}
+	for _, change := range []func(*v1beta1.OutboxRelay){func(*v1beta1.OutboxRelay) {}, withSiblings} {
+		f := newFixture(t)
+		f.create(f.manifest("v1beta1", change))
+		require.Equal(t, newDefaults, versionedFields(f.get().Spec))
 	}
-	var spec v1alpha1.OutboxRelaySpec
+	var spec v1beta1.OutboxRelaySpec
 	v1beta1.SetDefaults(&spec)
 	require.Equal(t, newDefaults, versionedFields(spec))
+
+	s, err := settings.Parse([]byte("{version: 2, table: {schema: a, name: b}, topic: c, database: {uriFile: /d}, kafka: {bootstrapServers: ['e:1']}}"))
+	require.NoError(t, err)
+	require.Equal(t, newDefaults, fmt.Sprint(s.Mapping.Preset, " ", s.Kafka.Compression, " ", s.Destination.IsProtected()))
 }
 
-func TestSettingsHaveTheDefaultsOfTheResource(t *testing.T) {
+func TestV1alpha1IsNotServed(t *testing.T) {
 	t.Parallel()
-	for version, wanted := range map[int]string{1: oldDefaults, 2: newDefaults} {
-		s, err := settings.Parse(fmt.Appendf(nil, "{version: %d, table: {schema: a, name: b}, topic: c, ordering: {mode: None}, database: {uriFile: /d}, kafka: {bootstrapServers: ['e:1']}}", version))
-		require.NoError(t, err)
-		require.Equal(t, wanted, fmt.Sprint(s.Mapping.Preset, " ", s.Kafka.Compression, " ", s.Destination.IsProtected()))
-	}
+	f := newFixture(t)
+	output, err := f.tryKubectl(f.manifest("v1alpha1"), "apply", "-f", "-")
+	require.Error(t, err)
+	require.Contains(t, output, `no matches for kind "OutboxRelay" in version "outbox.relayfleet.io/v1alpha1"`)
 }
 
 func TestStoredFleetKeepsItsValuesUnlessItIsReplaced(t *testing.T) {
 	t.Parallel()
 	const name = "outboxrelays.v1beta1.outbox.relayfleet.io/orders"
 	for command, wanted := range map[string]string{
-		"label " + name + " team=shop":                                     oldDefaults,
-		"patch " + name + ` --type=merge --patch={"spec":{"batchSize":7}}`: oldDefaults,
+		"label " + name + " team=shop":                                                            oldDefaults,
+		"patch " + name + ` --type=merge --patch={"spec":{"batchSize":7}}`:                        oldDefaults,
+		"patch " + name + ` --subresource=status --type=merge --patch={"status":{"version":"1"}}`: oldDefaults,
 		"apply -f -":               oldDefaults,
 		"apply --server-side -f -": oldDefaults,
 		"replace -f -":             newDefaults,
@@ -160,9 +161,8 @@ func TestCRDsHaveRoomAndFitClientSideApply(t *testing.T) {
 	}
 }
 
-// Beside defaults and descriptions, v1beta1 has its own column Reason, and one more rule: it
-// demands a pin for encoded Avro.
-func TestVersionsDifferOnlyWhereIntended(t *testing.T) {
+// With less than the full schema, the API server would change or erase what is stored as v1alpha1.
+func TestUnservedVersionDiffersOnlyInDefaultsAndDescriptions(t *testing.T) {
 	t.Parallel()
 	var strip func(s *apiextensionsv1.JSONSchemaProps)
 	strip = func(s *apiextensionsv1.JSONSchemaProps) {
@@ -182,22 +182,9 @@ func TestVersionsDifferOnlyWhereIntended(t *testing.T) {
 		crd := k.crd(t)
 		require.Nil(t, crd.Spec.Conversion)
 		alpha, beta := crd.Spec.Versions[0], crd.Spec.Versions[1]
-		require.Equal(t, "v1alpha1 true, v1beta1 false", fmt.Sprintf("%s %t, %s %t", alpha.Name, alpha.Storage, beta.Name, beta.Storage))
-		beta.Name, beta.Storage = alpha.Name, alpha.Storage
-		for i, column := range beta.AdditionalPrinterColumns {
-			if crd.Spec.Names.Kind == "OutboxRelay" && column.Name == "Reason" {
-				require.Equal(t, ".status.summary.reason", column.JSONPath)
-				beta.AdditionalPrinterColumns[i].JSONPath = `.status.conditions[?(@.type=="Ready")].reason`
-			}
-		}
-		if crd.Spec.Names.Kind == "OutboxRelay" {
-			spec := beta.Schema.OpenAPIV3Schema.Properties["spec"].Properties
-			registry := spec["schemaRegistry"]
-			last := len(registry.XValidations) - 1
-			require.Contains(t, registry.XValidations[last].Message, "avroInput Binary needs versions")
-			registry.XValidations = registry.XValidations[:last]
-			spec["schemaRegistry"] = registry
-		}
+		require.Equal(t, []any{"v1alpha1", false, false}, []any{alpha.Name, alpha.Served, alpha.Storage})
+		require.Equal(t, []any{"v1beta1", true, true}, []any{beta.Name, beta.Served, beta.Storage})
+		beta.Name, beta.Served, beta.Storage = alpha.Name, alpha.Served, alpha.Storage
 		strip(alpha.Schema.OpenAPIV3Schema)
 		strip(beta.Schema.OpenAPIV3Schema)
 		require.Equal(t, alpha, beta)

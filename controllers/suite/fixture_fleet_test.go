@@ -20,57 +20,65 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
 
-// outbox returns a minimal valid OutboxRelay.
-func (f *fixture) outbox(change ...func(*v1alpha1.OutboxRelay)) *v1alpha1.OutboxRelay {
-	o := &v1alpha1.OutboxRelay{
+// outbox returns a fleet with claims in rows and no protection, unless the changes say otherwise.
+func (f *fixture) outbox(change ...func(*v1beta1.OutboxRelay)) *v1beta1.OutboxRelay {
+	o := f.minimal(change...)
+	o.Spec.Mapping.Preset = cmp.Or(o.Spec.Mapping.Preset, v1beta1.PresetRelayfleet)
+	o.Spec.Destination.Protect = cmp.Or(o.Spec.Destination.Protect, new(false))
+	if !o.Spec.ByShard() && !o.Spec.Priority.Enabled {
+		o.Spec.Ordering.Mode = cmp.Or(o.Spec.Ordering.Mode, v1beta1.OrderingNone)
+	}
+	return o
+}
+
+// minimal returns a fleet with only the required fields, and the changes.
+func (f *fixture) minimal(change ...func(*v1beta1.OutboxRelay)) *v1beta1.OutboxRelay {
+	o := &v1beta1.OutboxRelay{
 		ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "orders"},
-		Spec: v1alpha1.OutboxRelaySpec{
+		Spec: v1beta1.OutboxRelaySpec{
 			Table: "outbox", Topic: "orders.events",
-			Database: v1alpha1.Database{URIFrom: v1alpha1.SecretSource{
-				SecretKeyRef: v1alpha1.KeyReference{Name: "orders-db-app", Key: "uri"},
+			Database: v1beta1.Database{URIFrom: v1beta1.SecretSource{
+				SecretKeyRef: v1beta1.KeyReference{Name: "orders-db-app", Key: "uri"},
 			}},
-			Kafka: v1alpha1.Kafka{BootstrapServers: []string{"kafka:9092"}},
+			Kafka: v1beta1.Kafka{BootstrapServers: []string{"kafka:9092"}},
 		},
 	}
 	for _, c := range change {
 		c(o)
-	}
-	if !o.Spec.ByShard() && !o.Spec.Priority.Enabled {
-		o.Spec.Ordering.Mode = cmp.Or(o.Spec.Ordering.Mode, v1alpha1.OrderingNone)
 	}
 	return o
 }
 
 // fastScaling is a policy that decides at every report. It judges no step, which would take minutes
 // of measured rates.
-func fastScaling(o *v1alpha1.OutboxRelay) {
-	o.Spec.Scaling = v1alpha1.Scaling{
+func fastScaling(o *v1beta1.OutboxRelay) {
+	o.Spec.Scaling = v1beta1.Scaling{
 		MaxReplicas: 7, ScaleUpWindowSeconds: new(int32(0)), ScaleDownWindowSeconds: 10, CooldownSeconds: new(int32(0)),
-		OnIneffectiveScaleUp: v1alpha1.IneffectiveIgnore,
+		OnIneffectiveScaleUp: v1beta1.IneffectiveIgnore,
 	}
 }
 
-func (f *fixture) get() *v1alpha1.OutboxRelay {
+func (f *fixture) get() *v1beta1.OutboxRelay {
 	f.Helper()
-	var o v1alpha1.OutboxRelay
+	var o v1beta1.OutboxRelay
 	require.NoError(f, admin.Get(f.Context(), types.NamespacedName{Namespace: f.namespace, Name: "orders"}, &o))
 	return &o
 }
 
-func (f *fixture) named(name string) *v1alpha1.OutboxRelay {
+func (f *fixture) named(name string) *v1beta1.OutboxRelay {
 	f.Helper()
-	var o v1alpha1.OutboxRelay
+	var o v1beta1.OutboxRelay
 	require.NoError(f, admin.Get(f.Context(), types.NamespacedName{Namespace: f.namespace, Name: name}, &o))
 	return &o
 }
 
 // change patches the spec and returns the result.
-func (f *fixture) change(edit func(*v1alpha1.OutboxRelaySpec)) *v1alpha1.OutboxRelay {
+func (f *fixture) change(edit func(*v1beta1.OutboxRelaySpec)) *v1beta1.OutboxRelay {
 	f.Helper()
 	o := f.get()
 	before := o.DeepCopy()
@@ -80,9 +88,9 @@ func (f *fixture) change(edit func(*v1alpha1.OutboxRelaySpec)) *v1alpha1.OutboxR
 }
 
 // edit changes a spec as a user does, and waits until the operator has seen it.
-func (f *fixture) edit(fleet string, change func(*v1alpha1.OutboxRelaySpec)) {
+func (f *fixture) edit(fleet string, change func(*v1beta1.OutboxRelaySpec)) {
 	f.Helper()
-	var o v1alpha1.OutboxRelay
+	var o v1beta1.OutboxRelay
 	key := types.NamespacedName{Namespace: f.namespace, Name: fleet}
 	require.NoError(f, admin.Get(f.Context(), key, &o))
 	before := o.DeepCopy()
@@ -94,7 +102,7 @@ func (f *fixture) edit(fleet string, change func(*v1alpha1.OutboxRelaySpec)) {
 	}, waitTimeout, waitInterval)
 }
 
-func (f *fixture) changeStatus(change func(*v1alpha1.OutboxRelayStatus)) {
+func (f *fixture) changeStatus(change func(*v1beta1.OutboxRelayStatus)) {
 	f.Helper()
 	o := f.get()
 	base := o.DeepCopy()
@@ -103,9 +111,9 @@ func (f *fixture) changeStatus(change func(*v1alpha1.OutboxRelayStatus)) {
 }
 
 // wait returns the resource once it meets the condition.
-func (f *fixture) wait(what string, condition func(*v1alpha1.OutboxRelay) bool) *v1alpha1.OutboxRelay {
+func (f *fixture) wait(what string, condition func(*v1beta1.OutboxRelay) bool) *v1beta1.OutboxRelay {
 	f.Helper()
-	var last *v1alpha1.OutboxRelay
+	var last *v1beta1.OutboxRelay
 	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(waitInterval) {
 		last = f.get()
 		if condition(last) {
@@ -120,11 +128,11 @@ func (f *fixture) wait(what string, condition func(*v1alpha1.OutboxRelay) bool) 
 }
 
 // waitForAll waits until all resources meet the condition.
-func (f *fixture) waitForAll(what string, limit time.Duration, condition func(*v1alpha1.OutboxRelay) bool) {
+func (f *fixture) waitForAll(what string, limit time.Duration, condition func(*v1beta1.OutboxRelay) bool) {
 	f.Helper()
 	var late []string
 	for deadline := time.Now().Add(limit); ; time.Sleep(10 * waitInterval) {
-		var list v1alpha1.OutboxRelayList
+		var list v1beta1.OutboxRelayList
 		require.NoError(f, admin.List(f.Context(), &list, client.InNamespace(f.namespace)))
 		late = nil
 		for i := range list.Items {
@@ -143,7 +151,7 @@ func (f *fixture) waitForAll(what string, limit time.Duration, condition func(*v
 
 func (f *fixture) waitFor(condition string, value metav1.ConditionStatus, reason string) metav1.Condition {
 	f.Helper()
-	o := f.wait(condition+" "+string(value)+" "+reason, func(o *v1alpha1.OutboxRelay) bool {
+	o := f.wait(condition+" "+string(value)+" "+reason, func(o *v1beta1.OutboxRelay) bool {
 		c := meta.FindStatusCondition(o.Status.Conditions, condition)
 		return c != nil && c.Status == value && c.Reason == reason && c.ObservedGeneration == o.Generation
 	})
@@ -152,26 +160,26 @@ func (f *fixture) waitFor(condition string, value metav1.ConditionStatus, reason
 
 func (f *fixture) waitForText(condition, reason, text string) {
 	f.Helper()
-	f.wait(text, func(o *v1alpha1.OutboxRelay) bool {
+	f.wait(text, func(o *v1beta1.OutboxRelay) bool {
 		c := f.conditionOf(o, condition)
 		return c != nil && c.Reason == reason && strings.Contains(c.Message, text)
 	})
 }
 
-func (f *fixture) conditionOf(o *v1alpha1.OutboxRelay, condition string) *metav1.Condition {
+func (f *fixture) conditionOf(o *v1beta1.OutboxRelay, condition string) *metav1.Condition {
 	return meta.FindStatusCondition(o.Status.Conditions, condition)
 }
 
-func (f *fixture) waitForDesired(n int32) *v1alpha1.OutboxRelay {
+func (f *fixture) waitForDesired(n int32) *v1beta1.OutboxRelay {
 	f.Helper()
-	return f.wait("a size", func(o *v1alpha1.OutboxRelay) bool {
+	return f.wait("a size", func(o *v1beta1.OutboxRelay) bool {
 		return o.Status.Scaling != nil && *o.Status.Scaling.DesiredReplicas == n
 	})
 }
 
-func (f *fixture) waitForDecision(reason scaling.Reason, desired int32) *v1alpha1.OutboxRelay {
+func (f *fixture) waitForDecision(reason scaling.Reason, desired int32) *v1beta1.OutboxRelay {
 	f.Helper()
-	return f.wait(string(reason), func(o *v1alpha1.OutboxRelay) bool {
+	return f.wait(string(reason), func(o *v1beta1.OutboxRelay) bool {
 		d := o.Status.Scaling
 		return d != nil && d.Reason == string(reason) && *d.DesiredReplicas == desired && o.Status.ObservedGeneration == o.Generation
 	})
@@ -200,7 +208,7 @@ func (f *fixture) kstatus() status.Status {
 	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(f.get())
 	require.NoError(f, err)
 	u := &unstructured.Unstructured{Object: object}
-	u.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind("OutboxRelay"))
+	u.SetGroupVersionKind(v1beta1.SchemeGroupVersion.WithKind("OutboxRelay"))
 	result, err := status.Compute(u)
 	require.NoError(f, err)
 	return result.Status
@@ -231,7 +239,7 @@ func (f *fixture) deploymentOf(fleet string) *appsv1.Deployment {
 // markDeployed marks the Deployment as rolled out, with that many ready relays.
 func (f *fixture) markDeployed(ready int32) {
 	f.Helper()
-	f.wait("a Deployment", func(*v1alpha1.OutboxRelay) bool {
+	f.wait("a Deployment", func(*v1beta1.OutboxRelay) bool {
 		var d appsv1.Deployment
 		return admin.Get(f.Context(), types.NamespacedName{Namespace: f.namespace, Name: "orders-relay"}, &d) == nil
 	})
@@ -252,8 +260,8 @@ func (f *fixture) waitForReplicas(replicas int32) {
 func requireInCatalog(t *testing.T, all []metav1.Condition) {
 	t.Helper()
 	for _, c := range all {
-		mayRepeat := (c.Type == v1alpha1.ConditionReady || c.Type == v1alpha1.ConditionPublishing) && c.Status == metav1.ConditionFalse ||
-			c.Type == v1alpha1.ConditionStalled || meta.IsStatusConditionFalse(all, v1alpha1.ConditionProvisioned)
+		mayRepeat := (c.Type == v1beta1.ConditionReady || c.Type == v1beta1.ConditionPublishing) && c.Status == metav1.ConditionFalse ||
+			c.Type == v1beta1.ConditionStalled || meta.IsStatusConditionFalse(all, v1beta1.ConditionProvisioned)
 		require.True(t, slices.ContainsFunc(conditions.Catalog, func(info conditions.Condition) bool {
 			return slices.ContainsFunc(info.Reasons, func(r conditions.Reason) bool {
 				return r.Name == c.Reason && (mayRepeat || info.Name == c.Type && r.Status == c.Status)

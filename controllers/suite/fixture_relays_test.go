@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -49,13 +49,13 @@ func (r *fakeRelays) set(address string, answer func() (report.Report, error)) {
 var addresses atomic.Uint32
 
 // pod creates a running relay pod. change edits its otherwise healthy report.
-func (f *fixture) pod(o *v1alpha1.OutboxRelay, change func(*report.Report)) *corev1.Pod {
+func (f *fixture) pod(o *v1beta1.OutboxRelay, change func(*report.Report)) *corev1.Pod {
 	f.Helper()
 	return f.podFrom(o, corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "relay", Image: "relayfleet:test"}}}}, change)
 }
 
 // podFrom is pod with a template. A pod made from the Deployment's is outdated once that changes.
-func (f *fixture) podFrom(o *v1alpha1.OutboxRelay, template corev1.PodTemplateSpec, change func(*report.Report)) *corev1.Pod {
+func (f *fixture) podFrom(o *v1beta1.OutboxRelay, template corev1.PodTemplateSpec, change func(*report.Report)) *corev1.Pod {
 	f.Helper()
 	n := addresses.Add(1)
 	labels := map[string]string{
@@ -79,7 +79,7 @@ func (f *fixture) podFrom(o *v1alpha1.OutboxRelay, template corev1.PodTemplateSp
 	return pod
 }
 
-func (f *fixture) setReport(o *v1alpha1.OutboxRelay, pod *corev1.Pod, change func(*report.Report)) {
+func (f *fixture) setReport(o *v1beta1.OutboxRelay, pod *corev1.Pod, change func(*report.Report)) {
 	r := healthy()
 	r.Namespace, r.Resource, r.Pod = o.Namespace, string(o.UID), string(pod.UID)
 	change(&r)

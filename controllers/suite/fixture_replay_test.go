@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -27,18 +27,18 @@ import (
 // replayFixture is a fixture with one OutboxReplay.
 type replayFixture struct{ *fixture }
 
-func newReplayFixture(t *testing.T, change ...func(*v1alpha1.OutboxReplay)) replayFixture {
+func newReplayFixture(t *testing.T, change ...func(*v1beta1.OutboxReplay)) replayFixture {
 	t.Helper()
 	return newFixture(t).withReplay(change...)
 }
 
-func (f *fixture) withReplay(change ...func(*v1alpha1.OutboxReplay)) replayFixture {
+func (f *fixture) withReplay(change ...func(*v1beta1.OutboxReplay)) replayFixture {
 	f.Helper()
-	r := &v1alpha1.OutboxReplay{
+	r := &v1beta1.OutboxReplay{
 		ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "again"},
-		Spec: v1alpha1.OutboxReplaySpec{
-			Relay: v1alpha1.ObjectReference{Name: "orders"}, Reason: "fixed", RequestedBy: "the payments team",
-			Selection: v1alpha1.ReplaySelection{FailedBefore: metav1.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)},
+		Spec: v1beta1.OutboxReplaySpec{
+			Relay: v1beta1.ObjectReference{Name: "orders"}, Reason: "fixed", RequestedBy: "the payments team",
+			Selection: v1beta1.ReplaySelection{FailedBefore: metav1.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)},
 		},
 	}
 	for _, c := range change {
@@ -48,16 +48,16 @@ func (f *fixture) withReplay(change ...func(*v1alpha1.OutboxReplay)) replayFixtu
 	return replayFixture{f}
 }
 
-func executed(r *v1alpha1.OutboxReplay) { r.Spec.Execute = true }
+func executed(r *v1beta1.OutboxReplay) { r.Spec.Execute = true }
 
-func (f replayFixture) get() *v1alpha1.OutboxReplay {
+func (f replayFixture) get() *v1beta1.OutboxReplay {
 	f.Helper()
-	var r v1alpha1.OutboxReplay
+	var r v1beta1.OutboxReplay
 	require.NoError(f, admin.Get(f.Context(), types.NamespacedName{Namespace: f.namespace, Name: "again"}, &r))
 	return &r
 }
 
-func (f replayFixture) change(change func(*v1alpha1.OutboxReplaySpec)) {
+func (f replayFixture) change(change func(*v1beta1.OutboxReplaySpec)) {
 	f.Helper()
 	r := f.get()
 	base := r.DeepCopy()
@@ -66,11 +66,11 @@ func (f replayFixture) change(change func(*v1alpha1.OutboxReplaySpec)) {
 }
 
 // waitFor returns the replay once Ready has the reason.
-func (f replayFixture) waitFor(reason string) *v1alpha1.OutboxReplay {
+func (f replayFixture) waitFor(reason string) *v1beta1.OutboxReplay {
 	f.Helper()
 	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(waitInterval) {
 		r := f.get()
-		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady)
+		c := meta.FindStatusCondition(r.Status.Conditions, v1beta1.ConditionReady)
 		if c != nil && c.Reason == reason && r.Status.ObservedGeneration == r.Generation && c.ObservedGeneration == r.Generation {
 			return r
 		}
@@ -86,7 +86,7 @@ func (f replayFixture) kstatus() status.Status {
 	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(f.get())
 	require.NoError(f, err)
 	u := &unstructured.Unstructured{Object: object}
-	u.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind("OutboxReplay"))
+	u.SetGroupVersionKind(v1beta1.SchemeGroupVersion.WithKind("OutboxReplay"))
 	result, err := status.Compute(u)
 	require.NoError(f, err)
 	return result.Status
@@ -186,6 +186,6 @@ func (f replayFixture) eventReasons() []string {
 	return reasons
 }
 
-func isDone(replay *v1alpha1.OutboxReplay) bool {
-	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1alpha1.ConditionComplete)
+func isDone(replay *v1beta1.OutboxReplay) bool {
+	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1beta1.ConditionComplete)
 }

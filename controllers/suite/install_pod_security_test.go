@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -35,7 +35,7 @@ func TestPodsAreOfTheRestrictedProfile(t *testing.T) {
 	require.NoError(t, admin.Create(t.Context(), &schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: "business-critical"}}))
 	for _, sample := range relaysKind().sampleObjects(t, namespace) {
 		t.Run(sample.GetName(), func(t *testing.T) {
-			var relay v1alpha1.OutboxRelay
+			var relay v1beta1.OutboxRelay
 			require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(sample.Object, &relay))
 			require.NoError(t, admit(t, relayTemplate(t, &relay)))
 		})
@@ -54,7 +54,7 @@ func TestPodsAreOfTheRestrictedProfile(t *testing.T) {
 	})
 }
 
-func relayTemplate(t *testing.T, relay *v1alpha1.OutboxRelay) corev1.PodTemplateSpec {
+func relayTemplate(t *testing.T, relay *v1beta1.OutboxRelay) corev1.PodTemplateSpec {
 	t.Helper()
 	data, err := yaml.Marshal(resources.Deployment(relay, resources.Fleet{Replicas: 1, Image: "relayfleet:test", Settings: "settings"}))
 	require.NoError(t, err)

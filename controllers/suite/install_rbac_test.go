@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 )
 
@@ -137,7 +137,7 @@ func TestTheOperatorMayNotReachASecret(t *testing.T) {
 
 func TestTheOperatorMayNotWriteASpec(t *testing.T) {
 	t.Parallel()
-	may, group := operatorMay(t), v1alpha1.GroupVersion.Group
+	may, group := operatorMay(t), v1beta1.GroupVersion.Group
 	for _, resource := range []string{"outboxrelays", "outboxreplays"} {
 		require.True(t, may("default", "patch", group, resource+"/status"))
 		for _, verb := range writeVerbs {

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -30,7 +30,7 @@ func TestEachMoveToAnotherKafkaClusterIsOneEvent(t *testing.T) {
 	require.Equal(t, corev1.EventTypeWarning, event.Type)
 	require.Contains(t, event.Note, `from Kafka cluster "a" to "b"`)
 
-	f.wait("a sample", func(o *v1alpha1.OutboxRelay) bool {
+	f.wait("a sample", func(o *v1beta1.OutboxRelay) bool {
 		return o.Status.Backlog != nil && o.Status.Backlog.SampledAt != nil
 	})
 	stop()
@@ -39,7 +39,7 @@ func TestEachMoveToAnotherKafkaClusterIsOneEvent(t *testing.T) {
 		r.Broker = report.Health{Code: problem.BrokerFailed, Details: []string{problem.DetailTwoClusters}}
 		r.Ownership.Disagreeing = &[2]report.BrokerAnswer{{Address: "one:9092", ClusterID: "b"}, {Address: "two:9092", ClusterID: "c"}}
 	})
-	f.waitForText(v1alpha1.ConditionBrokerReachable, string(problem.BrokerFailed), `"one:9092" is in cluster "b", but "two:9092" is in cluster "c"`)
+	f.waitForText(v1beta1.ConditionBrokerReachable, string(problem.BrokerFailed), `"one:9092" is in cluster "b", but "two:9092" is in cluster "c"`)
 	require.Nil(t, f.event(reason).Series, "a restart of the operator repeats no event")
 
 	// Relays without a record of their destination do not know the previous cluster.

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
@@ -31,26 +31,26 @@ func TestKstatusThroughoutLifecycle(t *testing.T) {
 	history.expect(status.InProgressStatus) // No operator has run yet.
 
 	f.startOperator()
-	f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, conditions.ReasonRolloutInProgress)
+	f.waitFor(v1beta1.ConditionReconciling, metav1.ConditionTrue, conditions.ReasonRolloutInProgress)
 	pod := f.pod(o, noProblem)
 	f.markDeployed(1)
 	history.expect(status.CurrentStatus)
 
 	f.setReport(o, pod, brokerProblem(problem.Unreachable))
-	f.waitFor(v1alpha1.ConditionBrokerReachable, metav1.ConditionFalse, "BrokerUnreachable")
+	f.waitFor(v1beta1.ConditionBrokerReachable, metav1.ConditionFalse, "BrokerUnreachable")
 	f.setReport(o, pod, databaseProblem(problem.Unreachable))
-	f.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "DatabaseUnreachable")
+	f.waitFor(v1beta1.ConditionDatabaseReachable, metav1.ConditionFalse, "DatabaseUnreachable")
 	f.setReport(o, pod, noProblem)
-	f.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, conditions.ReasonReachable)
+	f.waitFor(v1beta1.ConditionDatabaseReachable, metav1.ConditionTrue, conditions.ReasonReachable)
 
 	f.setReport(o, pod, databaseProblem(problem.PoolingMismatch))
 	history.expect(status.FailedStatus)
 	f.setReport(o, pod, noProblem)
 	history.expect(status.CurrentStatus)
 
-	o = f.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
+	o = f.change(func(s *v1beta1.OutboxRelaySpec) { s.BatchSize = 7 })
 	history.expect(status.InProgressStatus)
-	f.wait("the new template", func(got *v1alpha1.OutboxRelay) bool {
+	f.wait("the new template", func(got *v1beta1.OutboxRelay) bool {
 		return got.Status.ObservedGeneration == o.Generation
 	})
 	f.markDeployed(1)
@@ -72,13 +72,13 @@ type kstatusHistory struct {
 
 // watchKstatus records this version of the resource and all later ones. A busy API server ends
 // watches, so the watch resumes where it has ended.
-func (f *fixture) watchKstatus(first *v1alpha1.OutboxRelay) *kstatusHistory {
+func (f *fixture) watchKstatus(first *v1beta1.OutboxRelay) *kstatusHistory {
 	f.Helper()
 	watcher, err := client.NewWithWatch(adminConfig, client.Options{Scheme: admin.Scheme()})
 	require.NoError(f, err)
 	versions, err := watchtools.NewRetryWatcherWithContext(f.Context(), first.ResourceVersion, &toolscache.ListWatch{
 		WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
-			return watcher.Watch(ctx, &v1alpha1.OutboxRelayList{}, &client.ListOptions{Namespace: f.namespace, Raw: &options})
+			return watcher.Watch(ctx, &v1beta1.OutboxRelayList{}, &client.ListOptions{Namespace: f.namespace, Raw: &options})
 		},
 	})
 	require.NoError(f, err)
@@ -88,7 +88,7 @@ func (f *fixture) watchKstatus(first *v1alpha1.OutboxRelay) *kstatusHistory {
 	go func() {
 		defer close(ended)
 		for event := range versions.ResultChan() {
-			if o, ok := event.Object.(*v1alpha1.OutboxRelay); ok {
+			if o, ok := event.Object.(*v1beta1.OutboxRelay); ok {
 				l.record(o)
 			}
 		}
@@ -97,7 +97,7 @@ func (f *fixture) watchKstatus(first *v1alpha1.OutboxRelay) *kstatusHistory {
 	return l
 }
 
-func (l *kstatusHistory) record(o *v1alpha1.OutboxRelay) {
+func (l *kstatusHistory) record(o *v1beta1.OutboxRelay) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
@@ -117,20 +117,20 @@ func (l *kstatusHistory) record(o *v1alpha1.OutboxRelay) {
 }
 
 // statusViolations checks the invariants of every status.
-func statusViolations(o *v1alpha1.OutboxRelay) (found []string) {
+func statusViolations(o *v1beta1.OutboxRelay) (found []string) {
 	if o.Status.ObservedGeneration < 0 {
 		return nil
 	}
-	if meta.FindStatusCondition(o.Status.Conditions, v1alpha1.ConditionReady) == nil {
+	if meta.FindStatusCondition(o.Status.Conditions, v1beta1.ConditionReady) == nil {
 		found = append(found, "no Ready")
 	}
-	for _, kind := range []string{v1alpha1.ConditionReconciling, v1alpha1.ConditionStalled} {
+	for _, kind := range []string{v1beta1.ConditionReconciling, v1beta1.ConditionStalled} {
 		if c := meta.FindStatusCondition(o.Status.Conditions, kind); c != nil && c.Status != metav1.ConditionTrue {
 			found = append(found, kind+" is present and not True")
 		}
 	}
-	if meta.IsStatusConditionTrue(o.Status.Conditions, v1alpha1.ConditionReconciling) &&
-		meta.IsStatusConditionTrue(o.Status.Conditions, v1alpha1.ConditionStalled) {
+	if meta.IsStatusConditionTrue(o.Status.Conditions, v1beta1.ConditionReconciling) &&
+		meta.IsStatusConditionTrue(o.Status.Conditions, v1beta1.ConditionStalled) {
 		found = append(found, "Reconciling and Stalled")
 	}
 	for _, c := range o.Status.Conditions {
@@ -145,7 +145,7 @@ func statusViolations(o *v1alpha1.OutboxRelay) (found []string) {
 func (l *kstatusHistory) expect(next status.Status) {
 	l.Helper()
 	l.wanted = append(l.wanted, next)
-	l.wait("kstatus "+next.String(), func(*v1alpha1.OutboxRelay) bool {
+	l.wait("kstatus "+next.String(), func(*v1beta1.OutboxRelay) bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return len(l.states) >= len(l.wanted)

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/manager"
@@ -21,11 +21,11 @@ func TestFleetLimitServesOldestResources(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	for _, name := range []string{"a", "b", "c"} {
-		f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name = name }))
+		f.create(f.outbox(func(o *v1beta1.OutboxRelay) { o.Name = name }))
 	}
 	f.startOperator(func(o *manager.Options) { o.Limits.Fleets = 2 })
 	stalled := func(name string) string {
-		if c := meta.FindStatusCondition(f.named(name).Status.Conditions, v1alpha1.ConditionStalled); c != nil {
+		if c := meta.FindStatusCondition(f.named(name).Status.Conditions, v1beta1.ConditionStalled); c != nil {
 			return c.Reason
 		}
 		return ""
@@ -40,7 +40,7 @@ func TestFleetLimitServesOldestResources(t *testing.T) {
 	limit := int64(0)
 	require.Eventually(t, func() bool { // Without a change it is looked at once a minute.
 		limit++
-		f.edit("c", func(s *v1alpha1.OutboxRelaySpec) { s.Backlog.LimitRows = limit })
+		f.edit("c", func(s *v1beta1.OutboxRelaySpec) { s.Backlog.LimitRows = limit })
 		return stalled("c") == ""
 	}, waitTimeout, waitInterval)
 	f.deploymentOf("c")
@@ -54,20 +54,20 @@ func TestReplicaLimitCapsFleet(t *testing.T) {
 	f.pod(o, backlogAge(90))
 	f.startOperator(func(o *manager.Options) { o.Limits.Replicas = 3 })
 	f.rollOut(everyFleetStarts)
-	limited := func(recommended int32) func(*v1alpha1.OutboxRelay) bool {
-		return func(o *v1alpha1.OutboxRelay) bool {
+	limited := func(recommended int32) func(*v1beta1.OutboxRelay) bool {
+		return func(o *v1beta1.OutboxRelay) bool {
 			s := o.Status.Scaling
 			return s != nil && *s.DesiredReplicas == 3 && s.LimitedBy == "OperatorLimit" && *s.RecommendedReplicas == recommended
 		}
 	}
-	got := f.wait("as large as allowed", func(o *v1alpha1.OutboxRelay) bool {
+	got := f.wait("as large as allowed", func(o *v1beta1.OutboxRelay) bool {
 		return o.Status.Scaling != nil && o.Status.Scaling.LimitedBy == "OperatorLimit"
 	})
 	require.EqualValues(t, 3, *got.Status.Scaling.DesiredReplicas)
 	require.Greater(t, *got.Status.Scaling.RecommendedReplicas, int32(3))
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.Mode, s.Replicas = v1alpha1.ScalingManual, new(int32(50)) })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Scaling.Mode, s.Replicas = v1beta1.ScalingManual, new(int32(50)) })
 	f.wait("no larger by hand", limited(50))
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Replicas = new(int32(2)) })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Replicas = new(int32(2)) })
 	got = f.waitForDesired(2)
 	require.Empty(t, got.Status.Scaling.LimitedBy)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -14,9 +14,9 @@ import (
 func TestFleetLogsEachChangeOnceAndNothingAtRest(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	o := f.outbox(func(o *v1alpha1.OutboxRelay) {
-		o.Spec.NetworkPolicy.Mode = v1alpha1.ModeCreate
-		o.Spec.Pod.Env = []v1alpha1.EnvironmentVariable{{Name: "TZ", Value: "Private/Value"}}
+	o := f.outbox(func(o *v1beta1.OutboxRelay) {
+		o.Spec.NetworkPolicy.Mode = v1beta1.ModeCreate
+		o.Spec.Pod.Env = []v1beta1.EnvironmentVariable{{Name: "TZ", Value: "Private/Value"}}
 	})
 	f.create(o)
 	f.pod(o, noProblem)
@@ -25,12 +25,12 @@ func TestFleetLogsEachChangeOnceAndNothingAtRest(t *testing.T) {
 	f.requireLoggedOnce("starting the fleet 0 1 WithinBounds", "child created Deployment", "child created ConfigMap",
 		"condition changed Ready True RelaysRunning", "condition changed BacklogKnown True Sampled")
 
-	f.change(func(s *v1alpha1.OutboxRelaySpec) {
-		s.Scaling.MinReplicas, s.NetworkPolicy = 2, v1alpha1.NetworkPolicy{}
+	f.change(func(s *v1beta1.OutboxRelaySpec) {
+		s.Scaling.MinReplicas, s.NetworkPolicy = 2, v1beta1.NetworkPolicy{}
 	})
 	f.requireLoggedOnce("scaling the fleet 1 2 WithinBounds", "child changed Deployment", "child deleted NetworkPolicy")
 	f.markDeployed(2)
-	f.wait("two relays", func(o *v1alpha1.OutboxRelay) bool { return *o.Status.ReadyReplicas == 2 })
+	f.wait("two relays", func(o *v1beta1.OutboxRelay) bool { return *o.Status.ReadyReplicas == 2 })
 	f.waitForPolls(1)
 	before := f.logged(logKeys...)
 	f.waitForPolls(1)
@@ -39,9 +39,9 @@ func TestFleetLogsEachChangeOnceAndNothingAtRest(t *testing.T) {
 	f.waitForPolls(2)
 	require.Equal(t, before, f.logged(logKeys...), "neither a poll nor a restart changes anything")
 
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.BatchSize = 7 })
 	f.requireLoggedOnce("rollout started")
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Suspend = true })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Suspend = true })
 	f.requireLoggedOnce("suspending the fleet 2 0 Suspended", "condition changed Ready True Suspended", "rollout started")
 	operatorLog.mu.Lock()
 	defer operatorLog.mu.Unlock()
@@ -67,10 +67,10 @@ func TestOnlyLogLevelDebugReplacesTheRelays(t *testing.T) {
 	f.startOperator()
 	f.markDeployed(1)
 	before := f.deployment().Spec.Template
-	f.edit("orders", func(s *v1alpha1.OutboxRelaySpec) { s.LogLevel = v1alpha1.LogInfo })
+	f.edit("orders", func(s *v1beta1.OutboxRelaySpec) { s.LogLevel = v1beta1.LogInfo })
 	require.Equal(t, before, f.deployment().Spec.Template)
 
-	f.edit("orders", func(s *v1alpha1.OutboxRelaySpec) { s.LogLevel = v1alpha1.LogDebug })
+	f.edit("orders", func(s *v1beta1.OutboxRelaySpec) { s.LogLevel = v1beta1.LogDebug })
 	after := f.deployment().Spec.Template
 	require.Equal(t, append(before.Spec.Containers[0].Args, "--verbose"), after.Spec.Containers[0].Args)
 	require.Equal(t, before.Spec.Volumes, after.Spec.Volumes, "the same settings, which an older image can read")

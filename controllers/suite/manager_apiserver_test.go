@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
@@ -24,5 +24,5 @@ func TestManagerWaitsForAPIServer(t *testing.T) {
 
 	time.AfterFunc(1500*time.Millisecond, func() { testnet.NewProxyAt(t, address, server.Host) })
 	f.startOperator()
-	f.wait("a status", func(o *v1alpha1.OutboxRelay) bool { return o.Status.ObservedGeneration == o.Generation })
+	f.wait("a status", func(o *v1beta1.OutboxRelay) bool { return o.Status.ObservedGeneration == o.Generation })
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -16,7 +16,7 @@ func TestOnlyOwnObjectsAreCached(t *testing.T) {
 	f := newFixture(t)
 	f.create(f.outbox())
 	f.startOperator()
-	f.waitFor(v1alpha1.ConditionReady, "False", conditions.ReasonRelaysNotReady)
+	f.waitFor(v1beta1.ConditionReady, "False", conditions.ReasonRelaysNotReady)
 	f.requests.mu.Lock()
 	defer f.requests.mu.Unlock()
 	require.Contains(t, f.requests.watches, "/api/v1/namespaces/"+f.namespace+"/pods")

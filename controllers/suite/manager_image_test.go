@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 )
 
@@ -24,10 +24,10 @@ func TestRelayImageDefaultsToManagerImage(t *testing.T) {
 	f.create(pod)
 	f.startOperator(func(o *manager.Options) { o.RelayImage, o.Pod = "", client.ObjectKeyFromObject(pod) })
 	f.create(f.outbox())
-	o := f.wait("an image", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Image != "" })
+	o := f.wait("an image", func(o *v1beta1.OutboxRelay) bool { return o.Status.Image != "" })
 	require.Equal(t, "registry.example.com/relayfleet:v7", o.Status.Image)
-	o = f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image = "registry.example.com/relayfleet:v6" })
-	f.wait("the pinned image", func(got *v1alpha1.OutboxRelay) bool { return got.Status.Image == o.Spec.Image })
+	o = f.change(func(s *v1beta1.OutboxRelaySpec) { s.Image = "registry.example.com/relayfleet:v6" })
+	f.wait("the pinned image", func(got *v1beta1.OutboxRelay) bool { return got.Status.Image == o.Spec.Image })
 }
 
 func TestRelayImageIsRequiredOutsideAPod(t *testing.T) {
@@ -46,8 +46,8 @@ func TestPodsGetPlatformAndPullSecretsOfTheInstallation(t *testing.T) {
 	template := managerTemplate(t)
 	template.Spec.NodeSelector[corev1.LabelArchStable] = "arm64"
 	own := f.podOf(template)
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) {
-		o.Spec.Pod.ImagePullSecrets = []v1alpha1.ObjectReference{{Name: "team"}, {Name: "both"}}
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) {
+		o.Spec.Pod.ImagePullSecrets = []v1beta1.ObjectReference{{Name: "team"}, {Name: "both"}}
 	}))
 	f.startOperator(func(o *manager.Options) {
 		o.RelayImage, o.Pod, o.RelayPullSecrets = "", client.ObjectKeyFromObject(own), []string{"both", "installation"}
@@ -59,8 +59,8 @@ func TestPodsGetPlatformAndPullSecretsOfTheInstallation(t *testing.T) {
 		require.Equal(t, platform, pod.NodeSelector)
 		require.Equal(t, []corev1.LocalObjectReference{{Name: "team"}, {Name: "both"}, {Name: "installation"}}, pod.ImagePullSecrets)
 	}
-	f.fixture.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image = "pinned" })
-	f.wait("the pinned image", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Image == "pinned" })
+	f.fixture.change(func(s *v1beta1.OutboxRelaySpec) { s.Image = "pinned" })
+	f.wait("the pinned image", func(o *v1beta1.OutboxRelay) bool { return o.Status.Image == "pinned" })
 	require.Equal(t, map[string]string{corev1.LabelOSStable: "linux"}, f.deployment().Spec.Template.Spec.NodeSelector)
 }
 

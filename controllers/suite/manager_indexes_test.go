@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -37,9 +37,9 @@ func (s *countingSelector) Matches(l labels.Labels) bool {
 func TestLookupsExamineOnlyTheFleetsOwnObjects(t *testing.T) {
 	t.Parallel()
 	f, elsewhere := newFixture(t), newFixture(t)
-	var o *v1alpha1.OutboxRelay
+	var o *v1beta1.OutboxRelay
 	for i := range 3 {
-		o = &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("orders-", i)}}
+		o = &v1beta1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("orders-", i)}}
 		f.createOneOfEachKind(o)
 	}
 	elsewhere.createOneOfEachKind(o)
@@ -72,7 +72,7 @@ func TestLookupsExamineOnlyTheFleetsOwnObjects(t *testing.T) {
 	}
 }
 
-func (f *fixture) createOneOfEachKind(o *v1alpha1.OutboxRelay) {
+func (f *fixture) createOneOfEachKind(o *v1beta1.OutboxRelay) {
 	f.Helper()
 	own := labels.Merge(resources.ChildLabels(o), labels.Set{resources.LabelResource: o.Name})
 	pod := corev1.PodSpec{Containers: []corev1.Container{{Name: "relay", Image: "relayfleet:test"}}}

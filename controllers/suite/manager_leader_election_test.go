@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 )
@@ -23,7 +23,7 @@ func TestStandbyManagerTakesOver(t *testing.T) {
 	}
 	f.create(f.outbox())
 	stop := f.startOperator(elect)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
 	holder := func() string {
 		var lease coordinationv1.Lease
 		key := types.NamespacedName{Namespace: "relayfleet-system", Name: leaderElectionID}
@@ -38,7 +38,7 @@ func TestStandbyManagerTakesOver(t *testing.T) {
 
 	f.startOperator(elect)
 	stop()
-	o := f.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
-	f.wait("observed by the next", func(got *v1alpha1.OutboxRelay) bool { return got.Status.ObservedGeneration == o.Generation })
+	o := f.change(func(s *v1beta1.OutboxRelaySpec) { s.BatchSize = 7 })
+	f.wait("observed by the next", func(got *v1beta1.OutboxRelay) bool { return got.Status.ObservedGeneration == o.Generation })
 	require.NotEqual(t, first, holder())
 }

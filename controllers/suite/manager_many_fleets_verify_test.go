@@ -19,7 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
@@ -37,11 +37,11 @@ const concurrentRequests = 8
 // Afterwards only changed numbers cause writes.
 func TestManyResources(t *testing.T) {
 	f := newFixture(t)
-	many := make([]*v1alpha1.OutboxRelay, manyResources)
+	many := make([]*v1beta1.OutboxRelay, manyResources)
 	// age is the backlog's in seconds, by resource.
 	age := make([]atomic.Int64, manyResources)
 	each(many, func(i int) {
-		many[i] = f.outbox(fastScaling, func(o *v1alpha1.OutboxRelay) { o.Name = fmt.Sprintf("orders-%03d", i) })
+		many[i] = f.outbox(fastScaling, func(o *v1beta1.OutboxRelay) { o.Name = fmt.Sprintf("orders-%03d", i) })
 		f.create(many[i])
 		pod := f.pod(many[i], noProblem)
 		r := healthy()
@@ -56,8 +56,8 @@ func TestManyResources(t *testing.T) {
 	slowly := func(o *manager.Options) { o.PollInterval = interval }
 	stop := f.startOperator(slowly)
 	f.markAllDeployed()
-	f.waitForAll("ready", waitTimeout, func(o *v1alpha1.OutboxRelay) bool {
-		return meta.IsStatusConditionTrue(o.Status.Conditions, v1alpha1.ConditionReady)
+	f.waitForAll("ready", waitTimeout, func(o *v1beta1.OutboxRelay) bool {
+		return meta.IsStatusConditionTrue(o.Status.Conditions, v1beta1.ConditionReady)
 	})
 	stop()
 
@@ -68,7 +68,7 @@ func TestManyResources(t *testing.T) {
 	var editing sync.WaitGroup
 	editing.Go(func() { edit(ctx, t, many[0]) })
 	stop = f.startOperator(slowly)
-	f.waitForAll("decided", 2*interval, func(o *v1alpha1.OutboxRelay) bool { return *o.Status.Scaling.DesiredReplicas == 2 })
+	f.waitForAll("decided", 2*interval, func(o *v1beta1.OutboxRelay) bool { return *o.Status.Scaling.DesiredReplicas == 2 })
 	cancel()
 	editing.Wait()
 	stop()
@@ -80,9 +80,9 @@ func TestManyResources(t *testing.T) {
 	}
 	f.startOperator(func(o *manager.Options) { o.PollInterval = backlog.MinInterval })
 	f.markAllDeployed()
-	f.waitForAll("backlog age of 10 s", waitTimeout, func(o *v1alpha1.OutboxRelay) bool { return *o.Status.Backlog.OldestEligibleAgeSeconds == 10 })
+	f.waitForAll("backlog age of 10 s", waitTimeout, func(o *v1beta1.OutboxRelay) bool { return *o.Status.Backlog.OldestEligibleAgeSeconds == 10 })
 	// The end of a rollout is written at once, and the operator may notice it after the first poll.
-	f.waitForAll("two ready relays", waitTimeout, func(o *v1alpha1.OutboxRelay) bool { return *o.Status.ReadyReplicas == 2 })
+	f.waitForAll("two ready relays", waitTimeout, func(o *v1beta1.OutboxRelay) bool { return *o.Status.ReadyReplicas == 2 })
 	f.requests.takeWrites()
 	for begin := time.Now(); time.Since(begin) < reconciling.StepInterval/2; time.Sleep(time.Second) {
 		for i := 0; i < manyResources; i += 2 {
@@ -91,7 +91,7 @@ func TestManyResources(t *testing.T) {
 	}
 	writes := f.requests.takeWrites()
 	for i, o := range many {
-		path := fmt.Sprintf("/apis/outbox.relayfleet.io/v1alpha1/namespaces/%s/outboxrelays/%s/status", f.namespace, o.Name)
+		path := fmt.Sprintf("/apis/outbox.relayfleet.io/v1beta1/namespaces/%s/outboxrelays/%s/status", f.namespace, o.Name)
 		n := writes[path]
 		delete(writes, path)
 		if i%2 == 0 {
@@ -117,7 +117,7 @@ func each[T any](list []T, do func(i int)) {
 }
 
 // edit changes the spec again and again until ctx ends.
-func edit(ctx context.Context, t *testing.T, o *v1alpha1.OutboxRelay) {
+func edit(ctx context.Context, t *testing.T, o *v1beta1.OutboxRelay) {
 	t.Helper()
 	for n := 1; ctx.Err() == nil; n++ {
 		patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"batchSize":%d}}`, 1+n%1000))

@@ -13,7 +13,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
@@ -26,7 +26,7 @@ func TestMetricsRequireAuthorization(t *testing.T) {
 	address := testnet.UnusedAddress(t)
 	f.create(f.outbox())
 	f.startOperator(func(o *manager.Options) { o.MetricsAddress, o.Metrics = address, nil })
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
 
 	account := func(name string) (token string) {
 		sa := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: name}}

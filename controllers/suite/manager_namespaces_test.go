@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/controllers/namespaces"
@@ -32,7 +32,7 @@ func TestTwoOperatorsDoNotWorkInOneNamespace(t *testing.T) {
 	f.create(f.outbox())
 	stop := f.startOperator(func(o *manager.Options) { o.Pod.Namespace, o.RelayImage = "team-a", "a" })
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 
 	probes := testnet.UnusedAddress(t)
 	f.startOperator(func(o *manager.Options) { o.Pod.Namespace, o.RelayImage, o.ProbeAddress = "team-b", "b", probes })
@@ -99,7 +99,7 @@ func TestAnOperatorForOneNamespace(t *testing.T) {
 			}},
 		},
 	})
-	o := f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.NetworkPolicy.Mode = v1alpha1.ModeCreate })
+	o := f.outbox(func(o *v1beta1.OutboxRelay) { o.Spec.NetworkPolicy.Mode = v1beta1.ModeCreate })
 	f.create(o)
 	f.pod(o, noProblem)
 	f.startOperator(func(o *manager.Options) {
@@ -107,7 +107,7 @@ func TestAnOperatorForOneNamespace(t *testing.T) {
 		o.Pod = types.NamespacedName{Namespace: "relayfleet-shop", Name: "manager"}
 	})
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 	require.Equal(t, "relayfleet:own", image(f.deployment().Spec))
 
 	c, err := client.New(account, client.Options{Scheme: admin.Scheme()})
@@ -115,7 +115,7 @@ func TestAnOperatorForOneNamespace(t *testing.T) {
 	require.NoError(t, c.List(t.Context(), &corev1.PodList{}, client.InNamespace("shop")))
 	for name, err := range map[string]error{
 		"pods elsewhere":   c.List(t.Context(), &corev1.PodList{}, client.InNamespace(elsewhere)),
-		"fleets elsewhere": c.List(t.Context(), &v1alpha1.OutboxRelayList{}, client.InNamespace(elsewhere)),
+		"fleets elsewhere": c.List(t.Context(), &v1beta1.OutboxRelayList{}, client.InNamespace(elsewhere)),
 		"secrets":          c.List(t.Context(), &corev1.SecretList{}, client.InNamespace("shop")),
 		"another's lease":  c.Get(t.Context(), types.NamespacedName{Namespace: "shop", Name: "other"}, &coordinationv1.Lease{}),
 	} {

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 )
@@ -57,7 +57,7 @@ func TestMetricsOfAFleet(t *testing.T) {
 	require.Eventually(t, func() bool { return gathered(t, registry)["relayfleet_fleet_backlog_age_seconds"] == 91 }, waitTimeout, waitInterval)
 
 	// The alert RelayfleetSuspended needs a series with the value 0, not an absent one.
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Suspend = true })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Suspend = true })
 	require.Eventually(t, func() bool {
 		desired, isExported := gathered(t, registry)["relayfleet_fleet_desired_relays"]
 		return isExported && desired == 0

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -39,10 +39,10 @@ func podMonitors() *apiextensionsv1.CustomResourceDefinition {
 func TestPodMonitorFollowsSpec(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.PodMonitor.Mode = v1alpha1.ModeCreate }))
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) { o.Spec.PodMonitor.Mode = v1beta1.ModeCreate }))
 	f.startOperator()
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonPodMonitorUnknown)
+	f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonPodMonitorUnknown)
 
 	scheme := runtime.NewScheme()
 	require.NoError(t, apiextensionsv1.AddToScheme(scheme))
@@ -57,8 +57,8 @@ func TestPodMonitorFollowsSpec(t *testing.T) {
 	}
 	require.Eventually(t, served, waitTimeout, waitInterval)
 
-	f.change(func(s *v1alpha1.OutboxRelaySpec) {
-		s.PodMonitor.IntervalSeconds, s.PodMonitor.Labels = 15, map[string]v1alpha1.LabelValue{"release": "prometheus"}
+	f.change(func(s *v1beta1.OutboxRelaySpec) {
+		s.PodMonitor.IntervalSeconds, s.PodMonitor.Labels = 15, map[string]v1beta1.LabelValue{"release": "prometheus"}
 	})
 	require.Eventually(t, func() bool { return f.child(monitor) && monitor.GetLabels()["release"] == "prometheus" }, waitTimeout, waitInterval)
 	endpoints, _, err := unstructured.NestedSlice(monitor.Object, "spec", "podMetricsEndpoints")
@@ -66,22 +66,22 @@ func TestPodMonitorFollowsSpec(t *testing.T) {
 	require.Equal(t, []any{map[string]any{"port": "metrics", "interval": "15s", "relabelings": []any{map[string]any{
 		"sourceLabels": []any{"__meta_kubernetes_pod_label_app_kubernetes_io_instance"}, "targetLabel": "name",
 	}}}}, endpoints)
-	f.wait("not stalled", func(o *v1alpha1.OutboxRelay) bool {
-		return o.Status.ObservedGeneration == o.Generation && f.conditionOf(o, v1alpha1.ConditionStalled) == nil
+	f.wait("not stalled", func(o *v1beta1.OutboxRelay) bool {
+		return o.Status.ObservedGeneration == o.Generation && f.conditionOf(o, v1beta1.ConditionStalled) == nil
 	})
 
 	f.orphan(monitor)
-	o := f.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 20 })
+	o := f.change(func(s *v1beta1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 20 })
 	require.Eventually(t, func() bool { return f.child(monitor) && metav1.IsControlledBy(monitor, o) }, waitTimeout, waitInterval)
 
 	require.NoError(t, definitions.Delete(t.Context(), podMonitors()))
 	require.Eventually(t, func() bool { return !served() }, waitTimeout, waitInterval)
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 30 })
-	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonPodMonitorUnknown)
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 30 })
+	f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonPodMonitorUnknown)
 	require.NoError(t, definitions.Create(t.Context(), podMonitors()))
 	require.Eventually(t, func() bool { return f.child(monitor) }, waitTimeout, waitInterval)
 
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor = v1alpha1.PodMonitor{} })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.PodMonitor = v1beta1.PodMonitor{} })
 	require.Eventually(t, func() bool { return !f.child(monitor) }, waitTimeout, waitInterval)
 }
 

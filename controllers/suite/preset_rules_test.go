@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/admission"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
@@ -24,7 +24,7 @@ func TestMistakesThatDependOnAPresetAreReportedAndNotRolledOut(t *testing.T) {
 	f.pod(o, noProblem)
 	f.startOperator()
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 	before, settings := f.deployment(), f.settings()
 
 	mistakes := presetMistakes(t)
@@ -40,23 +40,23 @@ func TestMistakesThatDependOnAPresetAreReportedAndNotRolledOut(t *testing.T) {
 
 		patch := must(json.Marshal([]any{object("op", "replace", "path", "/spec", "value", written.Object["spec"])}))
 		require.NoError(t, admin.Patch(t.Context(), written, client.RawPatch(types.JSONPatchType, patch)), mistake.name)
-		stalled := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonSettingsInvalid)
+		stalled := f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonSettingsInvalid)
 		require.Contains(t, stalled.Message, mistake.want, mistake.name)
 		require.Equal(t, before.Spec, f.deployment().Spec, mistake.name)
 	}
 	require.Equal(t, settings, f.settings())
-	f.waitForText(v1alpha1.ConditionReady, conditions.ReasonSettingsInvalid, "the previous relays still publish")
+	f.waitForText(v1beta1.ConditionReady, conditions.ReasonSettingsInvalid, "the previous relays still publish")
 
 	// The relays are still scaled and suspended, but the previous settings do not start again.
-	f.edit("orders", func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.MinReplicas = 3 })
+	f.edit("orders", func(s *v1beta1.OutboxRelaySpec) { s.Scaling.MinReplicas = 3 })
 	require.EqualValues(t, 3, *f.deployment().Spec.Replicas)
 	for _, suspend := range []bool{true, false} {
-		f.edit("orders", func(s *v1alpha1.OutboxRelaySpec) { s.Suspend = suspend })
+		f.edit("orders", func(s *v1beta1.OutboxRelaySpec) { s.Suspend = suspend })
 		require.Zero(t, *f.deployment().Spec.Replicas)
 	}
 
-	f.edit("orders", func(s *v1alpha1.OutboxRelaySpec) { s.Mapping.Columns = v1alpha1.Columns{} })
-	require.Nil(t, f.conditionOf(f.get(), v1alpha1.ConditionStalled))
+	f.edit("orders", func(s *v1beta1.OutboxRelaySpec) { s.Mapping.Columns = v1beta1.Columns{} })
+	require.Nil(t, f.conditionOf(f.get(), v1beta1.ConditionStalled))
 	f.waitForReplicas(3)
 	require.Equal(t, before.Spec.Template, f.deployment().Spec.Template)
 }

@@ -2,19 +2,25 @@ package suite
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
+	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -41,7 +47,7 @@ func restored(t *testing.T, file string) (deployments []appsv1.Deployment) {
 		folder := strings.ToLower(object.Kind) + "s"
 		switch object.Kind {
 		case "OutboxRelay":
-			folder = v1alpha1.SchemeGroupVersion.Group + "/" + folder
+			folder = v1beta1.SchemeGroupVersion.Group + "/" + folder
 		case "NetworkPolicy":
 			folder = "networkpolicies"
 		case "Deployment":
@@ -54,24 +60,50 @@ func restored(t *testing.T, file string) (deployments []appsv1.Deployment) {
 	return deployments
 }
 
+// ownerVersions returns the versions by which the children in the namespace name their owners.
+func (f *fixture) ownerVersions() map[string]int {
+	output := f.kubectl(nil, "get", "deployments,jobs,configmaps,serviceaccounts,poddisruptionbudgets,networkpolicies",
+		"-o", "jsonpath={.items[*].metadata.ownerReferences[*].apiVersion}")
+	versions := map[string]int{}
+	for version := range strings.FieldsSeq(output) {
+		versions[version]++
+	}
+	return versions
+}
+
 // Each fleet gets this version's pod template in one rollout and keeps its size, although no relay
 // answers.
 func TestFleetsOfPreviousVersionAreUpgraded(t *testing.T) {
 	t.Parallel()
 	f := newFixtureIn(t, "previous")
 	before := restored(t, previousFile)
-	require.Len(t, before, 4)
-	f.startOperator()
-	seen := f.rollOut(everyFleetStarts)
+	require.Len(t, before, 5)
+	f.createChildrenOfADeletedReplay()
+	var mayStart atomic.Bool
+	seen := f.rollOut(func(d appsv1.Deployment) bool { return mayStart.Load() || image(d.Spec) != "relayfleet:test" })
+	f.startOperator(func(o *manager.Options) { o.Upgrades = 1 })
 
-	// These fleets claim in rows and name no order. They keep their relays, and take edits, until
-	// their owner has chosen one.
-	f.waitForText(v1alpha1.ConditionStalled, conditions.ReasonSettingsInvalid, "ordering.mode: is required with claims in rows")
-	f.edit("orders", func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.CatchUpSeconds = 200 })
-	require.Equal(t, previousImage, image(f.deployment().Spec))
-	for _, name := range []string{"asleep", "orders", "pinned"} {
-		f.edit(name, func(s *v1alpha1.OutboxRelaySpec) { s.Ordering.Mode = v1alpha1.OrderingNone })
+	// The first upgrade is stuck. The garbage collector must find the owners of the other fleets too.
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		require.Equal(t, []string{v1beta1.GroupVersion.String()}, slices.Collect(maps.Keys(f.ownerVersions())))
+	}, waitTimeout, waitInterval)
+	upgraded := 0
+	for _, name := range []string{"by-hand", "orders", "queue"} {
+		f.edit(name, func(s *v1beta1.OutboxRelaySpec) { s.Scaling.CatchUpSeconds = 200 })
+		upgraded += strings.Count(f.kubectl(nil, "get", "deployment", name+"-relay", "-o", "jsonpath={..image}"), "relayfleet:test")
 	}
+	require.LessOrEqual(t, upgraded, 1, "the stored hashes must still match, or fleets bypass the queue")
+	require.Equal(t, "Relayfleet LZ4 false, Queue LZ4 true, ", f.kubectl(nil, "get", "outboxrelays", "orders", "queue", "-o",
+		"jsonpath={range .items[*]}{.spec.mapping.preset} {.spec.kafka.compression} {.spec.destination.protect}, {end}"))
+
+	// This fleet claims in rows and names no order. It keeps its relays, and takes edits, until its
+	// owner has chosen one.
+	f.edit("pinned", func(s *v1beta1.OutboxRelaySpec) { s.Scaling.CatchUpSeconds = 200 })
+	require.Contains(t, f.kubectl(nil, "get", "outboxrelay", "pinned", "-o", `jsonpath={.status.conditions[?(@.type=="Stalled")].message}`),
+		"ordering.mode: is required with claims in rows")
+	require.Len(t, seen.templates("pinned-relay"), 1)
+	f.edit("pinned", func(s *v1beta1.OutboxRelaySpec) { s.Ordering.Mode = v1beta1.OrderingNone })
+	mayStart.Store(true)
 
 	for _, old := range before {
 		wanted := image(old.Spec) // It is pinned.
@@ -92,4 +124,16 @@ func TestFleetsOfPreviousVersionAreUpgraded(t *testing.T) {
 		require.Equal(t, []int32{*old.Spec.Replicas}, seen.sizes(old.Name), old.Name)
 		require.LessOrEqual(t, len(seen.templates(old.Name)), 2, "%s: the previous template and the new one", old.Name)
 	}
+}
+
+func (f *fixture) createChildrenOfADeletedReplay() {
+	meta := metav1.ObjectMeta{
+		Namespace: f.namespace, Name: "gone", Labels: map[string]string{resources.LabelManagedBy: resources.FieldOwner},
+		OwnerReferences: []metav1.OwnerReference{
+			{APIVersion: v1beta1.GroupVersion.Group + "/v1alpha1", Kind: "OutboxReplay", Name: "gone", UID: "gone", Controller: new(true)},
+		},
+	}
+	pod := corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{Name: "replay", Image: previousImage}}}
+	require.NoError(f, admin.Create(f.Context(), &corev1.ConfigMap{ObjectMeta: meta}))
+	require.NoError(f, admin.Create(f.Context(), &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Template: corev1.PodTemplateSpec{Spec: pod}}}))
 }

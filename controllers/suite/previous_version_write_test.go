@@ -18,29 +18,30 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 )
 
-// TestWritePrevious records four fleets: scaled up, manually sized, suspended and pinned.
+// TestWritePrevious records five fleets: scaled up, manually sized, suspended, pinned and by shard.
 func TestWritePrevious(t *testing.T) { //nolint:paralleltest // It writes a file.
 	f := newFixtureIn(t, "previous")
 	orders := f.outbox(fastScaling)
 	f.create(orders)
 	f.pod(orders, backlogAge(90))
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) {
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) {
 		o.Name, o.Spec.Table = "by-hand", "billing.outbox"
-		o.Spec.Scaling.Mode, o.Spec.Replicas = v1alpha1.ScalingManual, new(int32(3))
-		o.Spec.NetworkPolicy.Mode = v1alpha1.ModeCreate
+		o.Spec.Scaling.Mode, o.Spec.Replicas = v1beta1.ScalingManual, new(int32(3))
+		o.Spec.NetworkPolicy.Mode = v1beta1.ModeCreate
 		o.Spec.Ordering.Mode = "Key"
-		o.Spec.Pod = v1alpha1.PodOverrides{
-			Labels:      map[string]v1alpha1.LabelValue{"team": "billing"},
-			Annotations: map[string]v1alpha1.AnnotationValue{"example.com/cost": "42"},
-			Resources:   v1alpha1.Resources{Requests: resourceList("256Mi")},
+		o.Spec.Pod = v1beta1.PodOverrides{
+			Labels:      map[string]v1beta1.LabelValue{"team": "billing"},
+			Annotations: map[string]v1beta1.AnnotationValue{"example.com/cost": "42"},
+			Resources:   v1beta1.Resources{Requests: resourceList("256Mi")},
 		}
 	}))
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name, o.Spec.Suspend = "asleep", true }))
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name, o.Spec.Image = "pinned", "relayfleet:pinned" }))
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) { o.Name, o.Spec.Suspend = "asleep", true }))
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) { o.Name, o.Spec.Image = "pinned", "relayfleet:pinned" }))
+	f.create(f.outbox(byShard, protected, func(o *v1beta1.OutboxRelay) { o.Name, o.Spec.Table = "queue", "queue" }))
 	f.rollOut(everyFleetStarts)
 	stop := f.startOperator(func(o *manager.Options) { o.RelayImage = previousImage })
 	f.waitForDesired(4)
@@ -49,7 +50,7 @@ func TestWritePrevious(t *testing.T) { //nolint:paralleltest // It writes a file
 
 	var all bytes.Buffer
 	for _, list := range []client.ObjectList{
-		&v1alpha1.OutboxRelayList{}, &corev1.ServiceAccountList{}, &corev1.ConfigMapList{}, &appsv1.DeploymentList{},
+		&v1beta1.OutboxRelayList{}, &corev1.ServiceAccountList{}, &corev1.ConfigMapList{}, &appsv1.DeploymentList{},
 		&policyv1.PodDisruptionBudgetList{}, &networkingv1.NetworkPolicyList{},
 	} {
 		require.NoError(t, admin.List(t.Context(), list, client.InNamespace(f.namespace)))

@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -45,10 +45,10 @@ func TestQuotaRefusalIsQuoted(t *testing.T) {
 	f.create(f.outbox())
 	f.startOperator()
 	for _, quota := range quotas {
-		f.waitForText(v1alpha1.ConditionStalled, conditions.ReasonChildRejected, "exceeded quota: "+quota.Name)
+		f.waitForText(v1beta1.ConditionStalled, conditions.ReasonChildRejected, "exceeded quota: "+quota.Name)
 		require.NoError(t, admin.Delete(t.Context(), quota))
 	}
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
 
 	// New settings are refused, and the size still follows the spec.
 	quota := f.forbidByQuota("configmaps")
@@ -56,10 +56,10 @@ func TestQuotaRefusalIsQuoted(t *testing.T) {
 	require.Eventually(t, func() bool {
 		return apierrors.IsForbidden(admin.Create(t.Context(), probe.DeepCopy(), client.DryRunAll))
 	}, waitTimeout, waitInterval)
-	f.change(func(s *v1alpha1.OutboxRelaySpec) {
-		s.Topic, s.Scaling.Mode, s.Replicas = "another", v1alpha1.ScalingManual, new(int32(2))
+	f.change(func(s *v1beta1.OutboxRelaySpec) {
+		s.Topic, s.Scaling.Mode, s.Replicas = "another", v1beta1.ScalingManual, new(int32(2))
 	})
-	f.waitForText(v1alpha1.ConditionStalled, conditions.ReasonChildRejected, "exceeded quota: "+quota.Name)
+	f.waitForText(v1beta1.ConditionStalled, conditions.ReasonChildRejected, "exceeded quota: "+quota.Name)
 	require.EqualValues(t, 2, *f.deployment().Spec.Replicas)
 }
 
@@ -80,7 +80,7 @@ func TestRefusedPodsAreQuoted(t *testing.T) {
 		d := f.deployment()
 		d.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentReplicaFailure, Status: corev1.ConditionTrue, Message: refusal}}
 		require.NoError(t, admin.Status().Update(t.Context(), d))
-		f.waitForText(v1alpha1.ConditionReady, reason, `pods of Deployment "orders-relay": exceeded quota: team`)
+		f.waitForText(v1beta1.ConditionReady, reason, `pods of Deployment "orders-relay": exceeded quota: team`)
 	}
 	f.markDeployed(0)
 	d := f.deployment()
@@ -88,8 +88,8 @@ func TestRefusedPodsAreQuoted(t *testing.T) {
 		Type: appsv1.DeploymentProgressing, Status: corev1.ConditionFalse, Reason: "ReplicaSetCreateError", Message: "exceeded quota: replica sets",
 	}}
 	require.NoError(t, admin.Status().Update(t.Context(), d))
-	f.waitForText(v1alpha1.ConditionReady, conditions.ReasonPodsRefused, "exceeded quota: replica sets")
-	c := meta.FindStatusCondition(f.waitFor(conditions.ReasonPodsRefused).Status.Conditions, v1alpha1.ConditionReady)
+	f.waitForText(v1beta1.ConditionReady, conditions.ReasonPodsRefused, "exceeded quota: replica sets")
+	c := meta.FindStatusCondition(f.waitFor(conditions.ReasonPodsRefused).Status.Conditions, v1beta1.ConditionReady)
 	require.Equal(t, `the cluster refuses pods of Job "again-dry-run": exceeded quota: team`, c.Message)
 	f.startJob(job, report.Replay{})
 	f.waitFor(conditions.ReasonCounting)
@@ -98,12 +98,12 @@ func TestRefusedPodsAreQuoted(t *testing.T) {
 func TestInvalidChildSetsStalled(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) {
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) {
 		o.Spec.Pod.Resources.Requests = resourceList("1Gi")
 		o.Spec.Pod.Resources.Limits = resourceList("64Mi")
 	}))
 	f.startOperator()
-	c := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonChildRejected)
+	c := f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonChildRejected)
 	require.Contains(t, c.Message, "spec.template.spec.containers[0].resources.requests")
 	require.Equal(t, status.FailedStatus, f.kstatus())
 }
@@ -115,7 +115,7 @@ func TestWebhookRefusalIsQuoted(t *testing.T) {
 	f.refuseDeployments(func(appsv1.Deployment) bool { return true })
 	f.create(f.outbox())
 	f.startOperator()
-	c := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonChildRejected)
+	c := f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonChildRejected)
 	require.Equal(t, `the API server refuses the Deployment: admission webhook "images.example.com" denied the request: images come from our registry`, c.Message)
 }
 

@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 )
 
@@ -47,9 +47,9 @@ func TestAdmissionPolicyRefusalIsQuoted(t *testing.T) {
 	f.create(f.outbox())
 	f.startOperator()
 	for i, rule := range policy.Spec.Validations {
-		f.change(func(s *v1alpha1.OutboxRelaySpec) {
-			s.Scaling.Mode, s.Replicas = v1alpha1.ScalingManual, new(int32(i+1))
+		f.change(func(s *v1beta1.OutboxRelaySpec) {
+			s.Scaling.Mode, s.Replicas = v1beta1.ScalingManual, new(int32(i+1))
 		})
-		f.waitForText(v1alpha1.ConditionStalled, conditions.ReasonChildRejected, rule.Message)
+		f.waitForText(v1beta1.ConditionStalled, conditions.ReasonChildRejected, rule.Message)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -39,10 +39,10 @@ func TestReplayEndsBesideASidecar(t *testing.T) {
 	f.exitsBesideSidecar(f.job("again-dry-run", ""), 0, report.Replay{Selected: new(int64(3)), Done: true})
 	require.EqualValues(t, 3, *f.waitFor(conditions.ReasonDryRun).Status.Selected)
 
-	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.Execute = true })
+	f.change(func(s *v1beta1.OutboxReplaySpec) { s.Execute = true })
 	failed := f.job("again-replay", "")
 	f.exitsBesideSidecar(failed, 137, report.Replay{})
-	require.Contains(t, meta.FindStatusCondition(f.waitFor(conditions.ReasonReplayFailed).Status.Conditions, v1alpha1.ConditionStalled).Message, "code 137")
+	require.Contains(t, meta.FindStatusCondition(f.waitFor(conditions.ReasonReplayFailed).Status.Conditions, v1beta1.ConditionStalled).Message, "code 137")
 
 	require.NoError(t, admin.Delete(t.Context(), failed, client.PropagationPolicy(metav1.DeletePropagationBackground)))
 	f.exitsBesideSidecar(f.job(failed.Name, failed.UID), 0, report.Replay{Replayed: new(int64(3)), Done: true})

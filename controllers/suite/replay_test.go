@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -27,7 +27,7 @@ func TestReplayRefusesForeignServiceAccount(t *testing.T) {
 	f.create(f.outbox())
 	f.startOperator()
 	r := f.waitFor(conditions.ReasonForeignObject)
-	require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled).Message,
+	require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1beta1.ConditionStalled).Message,
 		`ServiceAccount "orders-relay" exists and does not belong`)
 	var jobs batchv1.JobList
 	require.NoError(t, admin.List(t.Context(), &jobs, client.InNamespace(f.namespace)))
@@ -41,7 +41,7 @@ func TestReplayRunsDryThenExecutesOnce(t *testing.T) {
 	f.startOperator()
 	r := f.waitFor(conditions.ReasonRelayMissing)
 	require.Equal(t, status.InProgressStatus, f.kstatus())
-	require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady).Message, `no OutboxRelay "orders"`)
+	require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1beta1.ConditionReady).Message, `no OutboxRelay "orders"`)
 
 	f.create(f.outbox())
 	dryRun := f.job("again-dry-run", "")
@@ -56,7 +56,7 @@ func TestReplayRunsDryThenExecutesOnce(t *testing.T) {
 	require.False(t, isDone(r))
 	require.Equal(t, status.CurrentStatus, f.kstatus())
 
-	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.Execute = true })
+	f.change(func(s *v1beta1.OutboxReplaySpec) { s.Execute = true })
 	job := f.job("again-replay", "")
 	pod = f.startJob(job, report.Replay{Selected: new(int64(3)), Replayed: new(int64(1))})
 	r = f.waitFor(conditions.ReasonRunning)
@@ -72,7 +72,7 @@ func TestReplayRunsDryThenExecutesOnce(t *testing.T) {
 
 	// Neither deleting the Job nor changing the spec runs it again.
 	require.NoError(t, admin.Delete(t.Context(), job, client.PropagationPolicy(metav1.DeletePropagationBackground)))
-	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.RowsPerSecond = 7 })
+	f.change(func(s *v1beta1.OutboxReplaySpec) { s.RowsPerSecond = 7 })
 	require.Eventually(t, func() bool { return f.get().Status.ObservedGeneration == f.get().Generation }, waitTimeout, waitInterval)
 	require.True(t, apierrors.IsNotFound(admin.Get(t.Context(), client.ObjectKeyFromObject(job), &batchv1.Job{})))
 	require.Equal(t, []string{conditions.ReasonDryRun, conditions.ReasonReplayed, conditions.ReasonRunning}, f.eventReasons())
@@ -93,8 +93,8 @@ func (f replayFixture) requireRestricted(job *batchv1.Job) {
 
 func TestReplayMarksTheRowsOfATopic(t *testing.T) {
 	t.Parallel()
-	f := newReplayFixture(t, executed, func(r *v1alpha1.OutboxReplay) {
-		r.Spec.MarkFailed, r.Spec.Selection = true, v1alpha1.ReplaySelection{Until: r.Spec.Selection.FailedBefore, Topics: []string{"ordres"}}
+	f := newReplayFixture(t, executed, func(r *v1beta1.OutboxReplay) {
+		r.Spec.MarkFailed, r.Spec.Selection = true, v1beta1.ReplaySelection{Until: r.Spec.Selection.FailedBefore, Topics: []string{"ordres"}}
 	})
 	f.create(f.outbox())
 	f.startOperator()
@@ -116,7 +116,7 @@ func TestReplayMarksTheRowsOfATopic(t *testing.T) {
 
 func TestRepublishNamesFailuresAndDeletedRows(t *testing.T) {
 	t.Parallel()
-	f := newReplayFixture(t, executed, func(r *v1alpha1.OutboxReplay) { r.Spec.Republish = true })
+	f := newReplayFixture(t, executed, func(r *v1beta1.OutboxReplay) { r.Spec.Republish = true })
 	o := f.outbox()
 	o.Spec.Mapping.Preset = "Queue"
 	f.create(o)
@@ -125,16 +125,16 @@ func TestRepublishNamesFailuresAndDeletedRows(t *testing.T) {
 	f.completeJob(job, f.startJob(job, report.Replay{}), report.Replay{Replayed: new(int64(3)), FailedAgain: new(int64(2)), Pending: new(int64(1)), Done: true})
 	r := f.waitFor(conditions.ReasonReplayed)
 	require.Equal(t, []int64{2, 1}, []int64{*r.Status.FailedAgain, *r.Status.Pending})
-	require.Regexp(t, "2 of the replayed rows have failed again; relays delete published rows", meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady).Message)
+	require.Regexp(t, "2 of the replayed rows have failed again; relays delete published rows", meta.FindStatusCondition(r.Status.Conditions, v1beta1.ConditionReady).Message)
 }
 
 func TestRepublishOfUnnumberedRowsLeadsToTheLog(t *testing.T) {
 	t.Parallel()
-	f := newReplayFixture(t, executed, func(r *v1alpha1.OutboxReplay) { r.Spec.Republish = true })
+	f := newReplayFixture(t, executed, func(r *v1beta1.OutboxReplay) { r.Spec.Republish = true })
 	f.create(f.outbox())
 	f.startOperator()
 	f.startJob(f.job("again-replay", ""), report.Replay{Waiting: &report.Health{Code: "HistoryUnnumbered"}})
-	stalled := meta.FindStatusCondition(f.waitFor("HistoryUnnumbered").Status.Conditions, v1alpha1.ConditionStalled)
+	stalled := meta.FindStatusCondition(f.waitFor("HistoryUnnumbered").Status.Conditions, v1beta1.ConditionStalled)
 	require.NotNil(t, stalled)
 	require.Contains(t, stalled.Message, "`kubectl logs -n "+f.namespace+" job/again-replay -c replay`")
 }
@@ -151,9 +151,9 @@ func TestReplaySuspendsAndResumes(t *testing.T) {
 	// Another manager takes over in the middle: it starts nothing anew.
 	stop()
 	f.startOperator()
-	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.ActiveDeadlineSeconds = 120 })
+	f.change(func(s *v1beta1.OutboxReplaySpec) { s.ActiveDeadlineSeconds = 120 })
 	require.Eventually(t, func() bool { return *f.job(job.Name, "").Spec.ActiveDeadlineSeconds == 120 }, waitTimeout, waitInterval)
-	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.Suspend = true })
+	f.change(func(s *v1beta1.OutboxReplaySpec) { s.Suspend = true })
 	f.waitFor(conditions.ReasonSuspending)
 	same := f.job(job.Name, "")
 	require.Equal(t, job.UID, same.UID)
@@ -165,14 +165,14 @@ func TestReplaySuspendsAndResumes(t *testing.T) {
 	require.EqualValues(t, 4, *r.Status.Replayed)
 	require.Equal(t, status.InProgressStatus, f.kstatus())
 
-	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.Suspend, s.RowsPerSecond = false, 7 })
+	f.change(func(s *v1beta1.OutboxReplaySpec) { s.Suspend, s.RowsPerSecond = false, 7 })
 	next := f.job(job.Name, job.UID)
 	require.False(t, *next.Spec.Suspend)
 	require.NotEqual(t, job.Spec.Template.Spec.Volumes, next.Spec.Template.Spec.Volumes, "the new speed holds from the next start")
 	f.failJob(next, batchv1.JobReasonDeadlineExceeded)
 	f.waitFor(conditions.ReasonDeadlineExceeded)
 	require.Equal(t, status.FailedStatus, f.kstatus())
-	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.ActiveDeadlineSeconds = 3600 })
+	f.change(func(s *v1beta1.OutboxReplaySpec) { s.ActiveDeadlineSeconds = 3600 })
 	last := f.job(job.Name, next.UID)
 	f.startJob(last, report.Replay{})
 	f.failJob(last, batchv1.JobReasonBackoffLimitExceeded)
@@ -194,7 +194,7 @@ func TestExternallySuspendedJobIsKept(t *testing.T) {
 	}
 	suspend(true)
 	require.Eventually(t, func() bool {
-		c := meta.FindStatusCondition(f.get().Status.Conditions, v1alpha1.ConditionReady)
+		c := meta.FindStatusCondition(f.get().Status.Conditions, v1beta1.ConditionReady)
 		return c != nil && strings.Contains(c.Message, "another controller or user has suspended")
 	}, waitTimeout, waitInterval)
 	same := f.job(job.Name, "")
@@ -214,7 +214,7 @@ func TestImpossibleReplaysSetStalled(t *testing.T) {
 		message string
 	}{
 		"a table without FAILED": {func(f replayFixture) {
-			f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Mapping.Preset = v1alpha1.PresetLab }))
+			f.create(f.outbox(func(o *v1beta1.OutboxRelay) { o.Spec.Mapping.Preset = v1beta1.PresetLab }))
 		}, conditions.ReasonNotRecorded, "has no FAILED status"},
 		"foreign Job": {func(f replayFixture) {
 			f.create(f.outbox())
@@ -229,7 +229,7 @@ func TestImpossibleReplaysSetStalled(t *testing.T) {
 			f.create(f.outbox())
 			r := f.get()
 			require.NoError(f, admin.Delete(f.Context(), r))
-			r = &v1alpha1.OutboxReplay{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: r.Name}, Spec: r.Spec}
+			r = &v1beta1.OutboxReplay{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: r.Name}, Spec: r.Spec}
 			r.Spec.Reason = "a\x00b"
 			f.create(r)
 		}, conditions.ReasonSettingsInvalid, "NUL"},
@@ -240,7 +240,7 @@ func TestImpossibleReplaysSetStalled(t *testing.T) {
 			test.arrange(f)
 			f.startOperator()
 			r := f.waitFor(test.reason)
-			require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled).Message, test.message)
+			require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1beta1.ConditionStalled).Message, test.message)
 			require.Equal(t, status.FailedStatus, f.kstatus())
 		})
 	}

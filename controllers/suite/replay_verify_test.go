@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -56,10 +56,10 @@ func TestReplayReportsWhyItWaits(t *testing.T) {
 	pod := f.startJob(f.job("again-replay", ""), report.Replay{Waiting: &report.Health{Code: problem.AuditTableMissing}})
 	r := f.waitFor("AuditTableMissing")
 	require.Equal(t, status.FailedStatus, f.kstatus())
-	require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled).Message, "relayfleet schema apply")
+	require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1beta1.ConditionStalled).Message, "relayfleet schema apply")
 	f.setProgress(pod, report.Replay{Waiting: &report.Health{Code: problem.CredentialsMissing}})
 	r = f.waitFor("CredentialsMissing")
-	require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady).Message, `Secret "orders-db-app" with key "uri" is missing`)
+	require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1beta1.ConditionReady).Message, `Secret "orders-db-app" with key "uri" is missing`)
 
 	// Lengths, numbers and codes of a report are not trusted.
 	f.setProgress(pod, report.Replay{

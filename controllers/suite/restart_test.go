@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -23,8 +23,8 @@ func TestARestartChangesNoStatus(t *testing.T) {
 	pod := f.pod(o, brokerProblem(problem.Unreachable))
 	stop := f.startOperator()
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionBrokerReachable, "False", "BrokerUnreachable")
-	f.waitFor(v1alpha1.ConditionReady, "True", conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionBrokerReachable, "False", "BrokerUnreachable")
+	f.waitFor(v1beta1.ConditionReady, "True", conditions.ReasonRelaysRunning)
 	f.waitForPolls(2)
 	stop()
 	before := f.get()
@@ -47,18 +47,18 @@ func TestARestartDoesNotEndARollout(t *testing.T) {
 	f.create(o)
 	pod := f.pod(o, noProblem)
 	stop := f.startOperator()
-	isRolledOut := func(o *v1alpha1.OutboxRelay) bool { return f.conditionOf(o, v1alpha1.ConditionReconciling) == nil }
+	isRolledOut := func(o *v1beta1.OutboxRelay) bool { return f.conditionOf(o, v1beta1.ConditionReconciling) == nil }
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 	f.wait("the end of the first rollout", isRolledOut)
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
-	f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, conditions.ReasonRolloutInProgress)
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.BatchSize = 7 })
+	f.waitFor(v1beta1.ConditionReconciling, metav1.ConditionTrue, conditions.ReasonRolloutInProgress)
 	stop()
 
 	// The changed condition shows that the restarted operator has written the status.
 	f.relays.set(pod.Status.PodIP+":8080", f.relays.unreachable)
 	f.startOperator()
-	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
+	f.waitFor(v1beta1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
 	require.False(t, isRolledOut(f.get()))
 	f.markDeployed(1)
 	f.wait("the end of the second rollout", isRolledOut)
@@ -81,7 +81,7 @@ func TestARestartKeepsTheSize(t *testing.T) {
 
 	f.relays.set(pod.Status.PodIP+":8080", f.relays.unreachable)
 	f.startOperator()
-	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
+	f.waitFor(v1beta1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
 	f.waitForPolls(3)
 	after := f.get().Status.Scaling
 	require.EqualValues(t, 4, *after.DesiredReplicas)
@@ -118,15 +118,15 @@ func TestLostStatusDoesNotScaleDown(t *testing.T) {
 	f.markDeployed(2)
 	f.waitForDesired(4)
 	stop()
-	f.changeStatus(func(s *v1alpha1.OutboxRelayStatus) { *s = v1alpha1.OutboxRelayStatus{} })
+	f.changeStatus(func(s *v1beta1.OutboxRelayStatus) { *s = v1beta1.OutboxRelayStatus{} })
 	f.startOperator()
-	got := f.wait("a decision", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Scaling != nil })
+	got := f.wait("a decision", func(o *v1beta1.OutboxRelay) bool { return o.Status.Scaling != nil })
 	require.GreaterOrEqual(t, *got.Status.Scaling.DesiredReplicas, int32(4))
 	require.GreaterOrEqual(t, *f.deployment().Spec.Replicas, int32(4))
 }
 
 // reportOverload reports 200 inserted and 100 published rows per second.
-func (f *fixture) reportOverload(o *v1alpha1.OutboxRelay, pod *corev1.Pod) {
+func (f *fixture) reportOverload(o *v1beta1.OutboxRelay, pod *corev1.Pod) {
 	f.Helper()
 	begin := time.Now()
 	r := healthy()
@@ -145,15 +145,15 @@ func (f *fixture) reportOverload(o *v1alpha1.OutboxRelay, pod *corev1.Pod) {
 func TestScalingHistorySurvivesRestart(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	o := f.outbox(fastScaling, func(o *v1alpha1.OutboxRelay) {
+	o := f.outbox(fastScaling, func(o *v1beta1.OutboxRelay) {
 		o.Spec.Scaling.ScaleUpWindowSeconds = new(int32(8)) // A rate needs two samples.
-		o.Spec.Scaling.OnIneffectiveScaleUp = v1alpha1.IneffectiveRevert
+		o.Spec.Scaling.OnIneffectiveScaleUp = v1beta1.IneffectiveRevert
 	})
 	f.create(o)
 	pod := f.pod(o, noProblem)
 	stop := f.startOperator()
 	f.markDeployed(1)
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.MinReplicas = 2 })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Scaling.MinReplicas = 2 })
 	got := f.waitForDesired(2)
 	require.EqualValues(t, 1, *got.Status.Scaling.LastScaleFrom)
 	require.EqualValues(t, 2, *got.Status.Scaling.LastScaleTo)
@@ -161,7 +161,7 @@ func TestScalingHistorySurvivesRestart(t *testing.T) {
 	stop()
 
 	until := metav1.NewTime(time.Now().Add(time.Hour).Truncate(time.Second))
-	f.changeStatus(func(s *v1alpha1.OutboxRelayStatus) {
+	f.changeStatus(func(s *v1beta1.OutboxRelayStatus) {
 		s.Scaling.PerRelayPerMinute, s.Scaling.ScaleUpBlockedUntil = new(int64(3000)), &until
 	})
 	f.reportOverload(o, pod)
@@ -173,9 +173,9 @@ func TestScalingHistorySurvivesRestart(t *testing.T) {
 	require.True(t, got.Status.Scaling.HistoryCompleteAt.After(got.Status.Scaling.LastScaleTime.Time))
 	stop()
 
-	f.changeStatus(func(s *v1alpha1.OutboxRelayStatus) { s.Scaling.ScaleUpBlockedUntil = nil })
+	f.changeStatus(func(s *v1beta1.OutboxRelayStatus) { s.Scaling.ScaleUpBlockedUntil = nil })
 	// A step that is to be judged would wait for a minute after the restart.
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.OnIneffectiveScaleUp = v1alpha1.IneffectiveIgnore })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Scaling.OnIneffectiveScaleUp = v1beta1.IneffectiveIgnore })
 	f.startOperator()
 	got = f.waitForDecision(scaling.BacklogOverTarget, 6) // Without the rate it would be twice as many as before.
 	require.Equal(t, []int32{6, 2}, []int32{got.Status.Scaling.Recent[0].To, got.Status.Scaling.Recent[1].To})

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 )
 
@@ -24,9 +24,9 @@ func TestPausedRolloutIsNamed(t *testing.T) {
 	}
 	const remedy = "rollout resume deployment/orders-relay"
 	setPaused(true)
-	f.waitForText(v1alpha1.ConditionReady, conditions.ReasonRelaysRunning, remedy)
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
-	f.waitForText(v1alpha1.ConditionReconciling, conditions.ReasonRolloutPaused, remedy)
+	f.waitForText(v1beta1.ConditionReady, conditions.ReasonRelaysRunning, remedy)
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.BatchSize = 7 })
+	f.waitForText(v1beta1.ConditionReconciling, conditions.ReasonRolloutPaused, remedy)
 	setPaused(false)
-	f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, conditions.ReasonRolloutInProgress)
+	f.waitFor(v1beta1.ConditionReconciling, metav1.ConditionTrue, conditions.ReasonRolloutInProgress)
 }

@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -39,7 +39,7 @@ func TestSizeFollowsBacklogAge(t *testing.T) {
 	f.markDeployed(4)
 	f.waitForDesired(7)
 	f.markDeployed(7)
-	got = f.wait("limited", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Scaling.LimitedBy == "MaxReplicas" })
+	got = f.wait("limited", func(o *v1beta1.OutboxRelay) bool { return o.Status.Scaling.LimitedBy == "MaxReplicas" })
 	require.EqualValues(t, 14, *got.Status.Scaling.RecommendedReplicas)
 
 	f.setReport(o, pod, backlogAge(0))
@@ -56,14 +56,14 @@ func TestABrokerOutageHoldsTheSize(t *testing.T) {
 	f.pod(o, func(r *report.Report) { backlogAge(600)(r); brokerProblem(problem.Unreachable)(r) })
 	f.startOperator()
 	f.markDeployed(1)
-	f.wait("held", func(o *v1alpha1.OutboxRelay) bool {
+	f.wait("held", func(o *v1beta1.OutboxRelay) bool {
 		return o.Status.Scaling != nil && o.Status.Scaling.Reason == "BrokerUnavailable"
 	})
 	f.waitForPolls(3)
 	got := f.get()
 	require.EqualValues(t, 1, *got.Status.Scaling.DesiredReplicas)
-	require.True(t, meta.IsStatusConditionTrue(got.Status.Conditions, v1alpha1.ConditionReady), "an outage is not unready")
-	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionFalse, "BrokerUnavailable")
+	require.True(t, meta.IsStatusConditionTrue(got.Status.Conditions, v1beta1.ConditionReady), "an outage is not unready")
+	f.waitFor(v1beta1.ConditionScalingActive, metav1.ConditionFalse, "BrokerUnavailable")
 }
 
 func TestChangedMinReplicasAppliesAtOnce(t *testing.T) {
@@ -72,32 +72,32 @@ func TestChangedMinReplicasAppliesAtOnce(t *testing.T) {
 	f.create(f.outbox(fastScaling))
 	f.startOperator()
 	f.waitForDesired(1)
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.MinReplicas = 3 })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Scaling.MinReplicas = 3 })
 	f.waitForDesired(3)
 }
 
 func TestRateLimitPreventsScaleUp(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	o := f.outbox(fastScaling, func(o *v1alpha1.OutboxRelay) { o.Spec.MaxEventsPerSecond = 100 })
+	o := f.outbox(fastScaling, func(o *v1beta1.OutboxRelay) { o.Spec.MaxEventsPerSecond = 100 })
 	f.create(o)
 	pod := f.pod(o, noProblem)
 	f.startOperator()
 	f.markDeployed(1)
 	f.setReport(o, pod, func(r *report.Report) { backlogAge(90)(r); r.RateLimitedMillis = 50_000 })
 	require.Contains(t, f.waitForDecision(scaling.RateLimited, 1).Status.Scaling.Message, "rate limit of 100 events a second")
-	f.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionFalse, conditions.ReasonRateLimited)
+	f.waitFor(v1beta1.ConditionBacklogWithinTarget, metav1.ConditionFalse, conditions.ReasonRateLimited)
 }
 
 func TestAutoModeIgnoresReplicas(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	o := f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Replicas = new(int32(7)) })
+	o := f.outbox(func(o *v1beta1.OutboxRelay) { o.Spec.Replicas = new(int32(7)) })
 	f.create(o)
 	f.pod(o, noProblem)
 	f.startOperator()
 	f.markDeployed(1)
-	c := f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionTrue, conditions.ReasonFollowingBacklog)
+	c := f.waitFor(v1beta1.ConditionScalingActive, metav1.ConditionTrue, conditions.ReasonFollowingBacklog)
 	require.Contains(t, c.Message, "spec.replicas is ignored in mode Auto")
 	f.waitForReplicas(1)
 }
@@ -105,13 +105,13 @@ func TestAutoModeIgnoresReplicas(t *testing.T) {
 func TestManualModeFollowsScaleSubresource(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	o := f.outbox(fastScaling, func(o *v1alpha1.OutboxRelay) { o.Spec.Scaling.Mode = v1alpha1.ScalingManual })
+	o := f.outbox(fastScaling, func(o *v1beta1.OutboxRelay) { o.Spec.Scaling.Mode = v1beta1.ScalingManual })
 	f.create(o)
 	f.pod(o, backlogAge(90))
 	f.startOperator()
 	f.markDeployed(1)
 	f.waitForDecision(scaling.Manual, 1)
-	require.Contains(t, f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionTrue, conditions.ReasonManual).Message, "not set")
+	require.Contains(t, f.waitFor(v1beta1.ConditionScalingActive, metav1.ConditionTrue, conditions.ReasonManual).Message, "not set")
 
 	scale, editor := &autoscalingv1.Scale{Spec: autoscalingv1.ScaleSpec{Replicas: 9}}, f.clientWithRole("relayfleet-edit")
 	o = f.get()
@@ -120,16 +120,16 @@ func TestManualModeFollowsScaleSubresource(t *testing.T) {
 	}, waitTimeout, waitInterval, "as kubectl scale does it")
 	f.waitForDecision(scaling.Manual, 9)
 	f.waitForReplicas(9) // Over maxReplicas, which is for sizes that the operator decides.
-	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionTrue, conditions.ReasonManual)
+	f.waitFor(v1beta1.ConditionScalingActive, metav1.ConditionTrue, conditions.ReasonManual)
 	f.markDeployed(9)
-	f.wait("counted", func(o *v1alpha1.OutboxRelay) bool {
+	f.wait("counted", func(o *v1beta1.OutboxRelay) bool {
 		return o.Status.ReadyReplicas != nil && *o.Status.ReadyReplicas == 9
 	})
 	require.NoError(t, admin.SubResource("scale").Get(t.Context(), f.get(), scale))
 	require.EqualValues(t, 9, scale.Status.Replicas)
 	require.Contains(t, scale.Status.Selector, "app.kubernetes.io/instance=orders")
 
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Replicas = nil })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Replicas = nil })
 	got := f.waitForDecision(scaling.Manual, 9)
 	require.Contains(t, got.Status.Scaling.Message, "spec.replicas is not set")
 }

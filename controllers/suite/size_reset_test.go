@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 func TestSizeThatSomethingElseSetsIsResetWithOneEvent(t *testing.T) {
@@ -20,7 +20,7 @@ func TestSizeThatSomethingElseSetsIsResetWithOneEvent(t *testing.T) {
 	f.pod(o, noProblem)
 	f.startOperator()
 	f.markDeployed(1)
-	f.change(func(spec *v1alpha1.OutboxRelaySpec) { spec.Scaling.MinReplicas = 2 })
+	f.change(func(spec *v1beta1.OutboxRelaySpec) { spec.Scaling.MinReplicas = 2 })
 	f.waitForReplicas(2)
 	f.waitForPolls(2)
 	for _, size := range []string{"3", "0", "4"} {

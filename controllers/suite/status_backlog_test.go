@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -18,7 +18,7 @@ import (
 func TestConditionsOfTheBacklog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	o := f.outbox(func(o *v1alpha1.OutboxRelay) {
+	o := f.outbox(func(o *v1beta1.OutboxRelay) {
 		o.Spec.Backlog.LimitRows = 500
 		o.Spec.Scaling.MaxReplicas = 1
 	})
@@ -26,20 +26,20 @@ func TestConditionsOfTheBacklog(t *testing.T) {
 	pod := f.pod(o, noProblem)
 	f.startOperator()
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionTrue, conditions.ReasonWithinTarget)
-	f.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionFalse, conditions.ReasonWithinLimits)
-	f.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionFalse, conditions.ReasonNoFailedEvents)
-	f.waitFor(v1alpha1.ConditionAvailable, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
-	f.waitFor(v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, conditions.ReasonWithinLimits)
+	f.waitFor(v1beta1.ConditionBacklogWithinTarget, metav1.ConditionTrue, conditions.ReasonWithinTarget)
+	f.waitFor(v1beta1.ConditionBacklogOverLimit, metav1.ConditionFalse, conditions.ReasonWithinLimits)
+	f.waitFor(v1beta1.ConditionFailedEvents, metav1.ConditionFalse, conditions.ReasonNoFailedEvents)
+	f.waitFor(v1beta1.ConditionAvailable, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionScalingLimited, metav1.ConditionFalse, conditions.ReasonWithinLimits)
 
 	f.setReport(o, pod, func(r *report.Report) {
 		backlogAge(31)(r)
 		r.Backlog.Eligible, r.Backlog.Failed = 501, 2
 	})
-	f.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionFalse, conditions.ReasonBacklogOverTarget)
-	f.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionTrue, conditions.ReasonTooManyRows)
-	f.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionTrue, conditions.ReasonEventsFailed)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionBacklogWithinTarget, metav1.ConditionFalse, conditions.ReasonBacklogOverTarget)
+	f.waitFor(v1beta1.ConditionBacklogOverLimit, metav1.ConditionTrue, conditions.ReasonTooManyRows)
+	f.waitFor(v1beta1.ConditionFailedEvents, metav1.ConditionTrue, conditions.ReasonEventsFailed)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 	for _, reason := range []string{conditions.ReasonBacklogOverTarget, conditions.ReasonTooManyRows, conditions.ReasonEventsFailed} {
 		require.Equal(t, 1, f.countEvents(reason), reason)
 	}
@@ -47,15 +47,15 @@ func TestConditionsOfTheBacklog(t *testing.T) {
 	// The condition does not flap around the target.
 	f.setReport(o, pod, backlogAge(29))
 	f.waitForPolls(2)
-	require.True(t, meta.IsStatusConditionFalse(f.get().Status.Conditions, v1alpha1.ConditionBacklogWithinTarget))
+	require.True(t, meta.IsStatusConditionFalse(f.get().Status.Conditions, v1beta1.ConditionBacklogWithinTarget))
 	f.setReport(o, pod, backlogAge(15))
-	f.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionTrue, conditions.ReasonWithinTarget)
+	f.waitFor(v1beta1.ConditionBacklogWithinTarget, metav1.ConditionTrue, conditions.ReasonWithinTarget)
 
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Backlog.LimitRows = 1_000_000 })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Backlog.LimitRows = 1_000_000 })
 	f.setReport(o, pod, func(r *report.Report) { r.Backlog.Eligible = r.Backlog.Cap })
-	f.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionUnknown, conditions.ReasonCountingStops)
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Backlog = v1alpha1.BacklogLimits{} })
-	f.wait("no limit", func(o *v1alpha1.OutboxRelay) bool { return f.conditionOf(o, v1alpha1.ConditionBacklogOverLimit) == nil })
+	f.waitFor(v1beta1.ConditionBacklogOverLimit, metav1.ConditionUnknown, conditions.ReasonCountingStops)
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Backlog = v1beta1.BacklogLimits{} })
+	f.wait("no limit", func(o *v1beta1.OutboxRelay) bool { return f.conditionOf(o, v1beta1.ConditionBacklogOverLimit) == nil })
 }
 
 func TestStatusListsTableLimits(t *testing.T) {
@@ -67,14 +67,14 @@ func TestStatusListsTableLimits(t *testing.T) {
 	first, second := f.pod(o, lab), f.pod(o, noProblem)
 	f.startOperator()
 	f.markDeployed(1)
-	f.wait("limits", func(o *v1alpha1.OutboxRelay) bool {
+	f.wait("limits", func(o *v1beta1.OutboxRelay) bool {
 		return slices.Equal(o.Status.Limits, []string{"age", "attempts", "failed", "token"})
 	})
 	f.setReport(o, first, noProblem)
 	f.setReport(o, second, func(r *report.Report) { r.Limits = []string{"age"} })
-	f.wait("one limit", func(o *v1alpha1.OutboxRelay) bool { return slices.Equal(o.Status.Limits, []string{"age"}) })
+	f.wait("one limit", func(o *v1beta1.OutboxRelay) bool { return slices.Equal(o.Status.Limits, []string{"age"}) })
 	f.setReport(o, second, noProblem)
-	f.wait("no limits", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Limits == nil })
+	f.wait("no limits", func(o *v1beta1.OutboxRelay) bool { return o.Status.Limits == nil })
 }
 
 func TestUnreachableRelayKeepsBacklogAndSize(t *testing.T) {
@@ -94,7 +94,7 @@ func TestUnreachableRelayKeepsBacklogAndSize(t *testing.T) {
 	f.setReport(o, pod, backlogAge(100)) // Too small a change to cause a write.
 	f.waitForPolls(2)
 	f.relays.set(pod.Status.PodIP+":8080", f.relays.unreachable)
-	c := f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
+	c := f.waitFor(v1beta1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
 	require.Contains(t, c.Message, "get no answer: check that your network policies and service mesh allow them")
 	got := f.get()
 	require.EqualValues(t, 100, *got.Status.Backlog.OldestEligibleAgeSeconds)
@@ -102,9 +102,9 @@ func TestUnreachableRelayKeepsBacklogAndSize(t *testing.T) {
 	since := got.Status.Backlog.SampledAt.UTC().Format(time.RFC3339)
 	require.Contains(t, c.Message, "scaling is paused, and status.backlog dates from "+since+", so the real ages may be higher")
 	require.Equal(t, "SampleUnavailable", got.Status.Scaling.Reason)
-	require.True(t, meta.IsStatusConditionTrue(got.Status.Conditions, v1alpha1.ConditionReady), "relays run all the same")
-	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionUnknown, "SampleUnavailable")
-	f.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionUnknown, conditions.ReasonNotReported)
+	require.True(t, meta.IsStatusConditionTrue(got.Status.Conditions, v1beta1.ConditionReady), "relays run all the same")
+	f.waitFor(v1beta1.ConditionScalingActive, metav1.ConditionUnknown, "SampleUnavailable")
+	f.waitFor(v1beta1.ConditionFailedEvents, metav1.ConditionUnknown, conditions.ReasonNotReported)
 
 	// The status is stable, also across a restart.
 	f.markDeployed(4)
@@ -115,7 +115,7 @@ func TestUnreachableRelayKeepsBacklogAndSize(t *testing.T) {
 	after := f.get()
 	require.EqualValues(t, 4, *after.Status.Scaling.DesiredReplicas)
 	require.Equal(t, got.Status.Backlog, after.Status.Backlog)
-	require.Equal(t, c, f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers))
+	require.Equal(t, c, f.waitFor(v1beta1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers))
 }
 
 func TestForeignReportIsDiscarded(t *testing.T) {
@@ -133,7 +133,7 @@ func TestForeignReportIsDiscarded(t *testing.T) {
 			f.pod(o, change)
 			f.startOperator()
 			f.markDeployed(1)
-			c := f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
+			c := f.waitFor(v1beta1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
 			require.Contains(t, c.Message, "something else answers at the pods' addresses")
 			require.Nil(t, f.get().Status.Backlog)
 		})

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 )
 
@@ -25,9 +25,9 @@ func (f *fixture) partitionsAdded(ago time.Duration) {
 func TestKeyOrderIsUnknownWithPerRowTopics(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) {
-		o.Spec.Topic, o.Spec.Mapping.Preset, o.Spec.Ordering.Mode = "", v1alpha1.PresetDebezium, v1alpha1.OrderingKey
+	f.create(f.outbox(func(o *v1beta1.OutboxRelay) {
+		o.Spec.Topic, o.Spec.Mapping.Preset, o.Spec.Ordering.Mode = "", v1beta1.PresetDebezium, v1beta1.OrderingKey
 	}))
 	f.startOperator()
-	f.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionUnknown, conditions.ReasonTopicsOfRows)
+	f.waitFor(v1beta1.ConditionKeyOrderKept, metav1.ConditionUnknown, conditions.ReasonTopicsOfRows)
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -23,9 +23,9 @@ func TestSchemaValidListsWarnings(t *testing.T) {
 	})
 	f.startOperator()
 	f.markDeployed(1)
-	c := f.waitFor(v1alpha1.ConditionSchemaValid, metav1.ConditionTrue, conditions.ReasonIndexesMissing)
+	c := f.waitFor(v1beta1.ConditionSchemaValid, metav1.ConditionTrue, conditions.ReasonIndexesMissing)
 	require.Contains(t, c.Message, `table "public.outbox" can serve as an outbox, but the relays lack indexes that they need (outbox_shards); `+
 		`warnings: some claimed rows have no lease, so no relay picks them up (RowsWithoutLease), `+
 		`an index is missing, perhaps dropped by an ORM whose model does not declare it (IndexMissing); relayfleet schema check prints the fix`)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 }

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -23,7 +23,7 @@ func TestNewFleetIsWarnedOnlyIfItCannotSample(t *testing.T) {
 	f.create(o)
 	pod := f.pod(o, func(r *report.Report) { r.Backlog = nil })
 	f.startOperator()
-	f.waitForText(v1alpha1.ConditionBacklogKnown, conditions.ReasonWaitingForRelays, "have not sampled the backlog yet")
+	f.waitForText(v1beta1.ConditionBacklogKnown, conditions.ReasonWaitingForRelays, "have not sampled the backlog yet")
 	var events eventsv1.EventList
 	require.NoError(t, admin.List(t.Context(), &events, client.InNamespace(f.namespace)))
 	for _, event := range events.Items {
@@ -31,7 +31,7 @@ func TestNewFleetIsWarnedOnlyIfItCannotSample(t *testing.T) {
 	}
 
 	f.setReport(o, pod, func(r *report.Report) { r.Backlog, r.Database.ForSeconds, r.Schema.ForSeconds = nil, 30, 30 })
-	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonTableNotSampled)
+	f.waitFor(v1beta1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonTableNotSampled)
 	require.Equal(t, 1, f.countEvents(conditions.ReasonTableNotSampled))
 }
 
@@ -46,7 +46,7 @@ func TestLongRunningRelayWithoutASampleIsNotCalledStarting(t *testing.T) {
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resources.ContainerName, State: corev1.ContainerState{Running: running}}}
 	require.NoError(t, admin.Status().Update(t.Context(), pod))
 	f.startOperator()
-	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonTableNotSampled)
+	f.waitFor(v1beta1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonTableNotSampled)
 }
 
 func TestKilledRelayIsNotBlamedOnTheNetwork(t *testing.T) {
@@ -62,11 +62,11 @@ func TestKilledRelayIsNotBlamedOnTheNetwork(t *testing.T) {
 	}
 	setContainer(corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137}})
 	f.startOperator()
-	f.waitForText(v1alpha1.ConditionBacklogKnown, conditions.ReasonWaitingForRelays, "starting or restarting")
+	f.waitForText(v1beta1.ConditionBacklogKnown, conditions.ReasonWaitingForRelays, "starting or restarting")
 
 	// A relay that has frozen or lost its node counts as running, but is not ready.
 	setContainer(corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(time.Now().Add(-time.Hour))}})
-	c := f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
+	c := f.waitFor(v1beta1.ConditionBacklogKnown, metav1.ConditionFalse, conditions.ReasonNoRelayAnswers)
 	require.Contains(t, c.Message, "check the pods' events and logs")
 	require.NotContains(t, c.Message, "network")
 }

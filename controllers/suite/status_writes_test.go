@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -22,8 +22,8 @@ func TestNothingIsWrittenWhenNothingChanges(t *testing.T) {
 	f.pod(o, noProblem)
 	f.startOperator()
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
-	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionTrue, conditions.ReasonSampled)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionBacklogKnown, metav1.ConditionTrue, conditions.ReasonSampled)
 	f.waitForPolls(1)
 
 	versions := func() []string {
@@ -47,12 +47,12 @@ func TestNumbersInTheStatusMoveInSteps(t *testing.T) {
 	eligible := func(count int64) func(*report.Report) {
 		return func(r *report.Report) { r.Backlog.Eligible = count }
 	}
-	written := func(o *v1alpha1.OutboxRelay) int64 { return *o.Status.Backlog.Eligible }
+	written := func(o *v1beta1.OutboxRelay) int64 { return *o.Status.Backlog.Eligible }
 	pod := f.pod(o, eligible(1000))
 	f.startOperator()
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
-	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionTrue, conditions.ReasonSampled)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionBacklogKnown, metav1.ConditionTrue, conditions.ReasonSampled)
 	f.waitForPolls(1)
 
 	f.setReport(o, pod, eligible(1900))
@@ -62,9 +62,9 @@ func TestNumbersInTheStatusMoveInSteps(t *testing.T) {
 
 	beforeWrite := time.Now()
 	f.setReport(o, pod, eligible(2000))
-	f.wait("the first step", func(o *v1alpha1.OutboxRelay) bool { return written(o) == 2000 })
+	f.wait("the first step", func(o *v1beta1.OutboxRelay) bool { return written(o) == 2000 })
 
 	f.setReport(o, pod, eligible(4000))
-	f.wait("the second step", func(o *v1alpha1.OutboxRelay) bool { return written(o) == 4000 })
+	f.wait("the second step", func(o *v1beta1.OutboxRelay) bool { return written(o) == 4000 })
 	require.GreaterOrEqual(t, time.Since(beforeWrite), stepInterval, "steps alone cause at most one write in 30 s")
 }

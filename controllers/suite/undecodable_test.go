@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/decoding"
 	"github.com/relayfleet/relayfleet/controllers/manager"
@@ -33,7 +33,7 @@ func (f *fixture) storeWith(resource client.Object, value any, path ...string) {
 	require.NoError(f, admin.Get(f.Context(), client.ObjectKeyFromObject(resource), stored))
 	require.NoError(f, unstructured.SetNestedField(stored.Object, value, path...))
 	stored.SetResourceVersion("")
-	key := fmt.Sprintf("%s/%ss/%s", v1alpha1.GroupVersion.Group, strings.ToLower(resources.KindOf(resource)), client.ObjectKeyFromObject(resource))
+	key := fmt.Sprintf("%s/%ss/%s", v1beta1.GroupVersion.Group, strings.ToLower(resources.KindOf(resource)), client.ObjectKeyFromObject(resource))
 	putInEtcd(f.T, key, must(stored.MarshalJSON()))
 }
 
@@ -61,7 +61,7 @@ func probe(address, path string) (code int, text string) {
 func TestUndecodableObjectDoesNotStopOthers(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	broken := f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name = "broken" })
+	broken := f.outbox(func(o *v1beta1.OutboxRelay) { o.Name = "broken" })
 	f.create(broken)
 	f.storeWith(broken, "many", "spec", "batchSize")
 	f.create(f.outbox())
@@ -78,7 +78,7 @@ func TestUndecodableObjectDoesNotStopOthers(t *testing.T) {
 		return ""
 	}
 
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
 	f.waitUntilUndecodable(broken, "spec.batchSize cannot hold the stored string")
 	require.Positive(t, f.countEvents(conditions.ReasonUndecodable))
 	require.Contains(t, series(), `"broken"`)
@@ -90,7 +90,7 @@ func TestUndecodableObjectDoesNotStopOthers(t *testing.T) {
 	require.Equal(t, http.StatusOK, code, "the manager can still be rolled out")
 
 	require.NoError(t, admin.Patch(t.Context(), broken, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"batchSize":7}}`))))
-	f.waitForAll("recovered", waitTimeout, func(o *v1alpha1.OutboxRelay) bool { return f.conditionOf(o, v1alpha1.ConditionStalled) == nil })
+	f.waitForAll("recovered", waitTimeout, func(o *v1beta1.OutboxRelay) bool { return f.conditionOf(o, v1beta1.ConditionStalled) == nil })
 	code, _ = probe(address, "/readyz")
 	require.Equal(t, http.StatusOK, code)
 	require.Empty(t, series())
@@ -98,21 +98,21 @@ func TestUndecodableObjectDoesNotStopOthers(t *testing.T) {
 
 func TestObjectBecomesUndecodableWhileWatched(t *testing.T) {
 	t.Parallel()
-	f := newReplayFixture(t, func(r *v1alpha1.OutboxReplay) { r.Spec.Suspend = true })
+	f := newReplayFixture(t, func(r *v1beta1.OutboxReplay) { r.Spec.Suspend = true })
 	o, r := f.outbox(), f.get()
 	f.create(o)
 	f.startOperator()
-	f.fixture.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
+	f.fixture.waitFor(v1beta1.ConditionReady, metav1.ConditionFalse, conditions.ReasonRelaysNotReady)
 	before := f.deployment()
 
 	f.storeWith(o, "yesterday", "status", "backlog", "sampledAt")
 	require.Eventually(t, func() bool {
-		return admin.Get(t.Context(), client.ObjectKeyFromObject(o), o) == nil && f.conditionOf(o, v1alpha1.ConditionStalled) == nil
+		return admin.Get(t.Context(), client.ObjectKeyFromObject(o), o) == nil && f.conditionOf(o, v1beta1.ConditionStalled) == nil
 	}, waitTimeout, waitInterval, "the operator rewrites an undecodable status")
 
 	f.storeWith(o, "1e-100000000", "spec", "pod", "resources", "limits", "cpu")
 	f.waitUntilUndecodable(o, "spec.pod.resources.limits.cpu")
-	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.Suspend = false })
+	f.change(func(s *v1beta1.OutboxReplaySpec) { s.Suspend = false })
 	f.waitUntilUndecodable(r, "OutboxRelay "+f.namespace+"/orders")
 	f.storeWith(r, "soon", "spec", "selection", "failedBefore")
 	require.Eventually(t, func() bool {
@@ -134,7 +134,7 @@ func TestListWithAnUndecodableObject(t *testing.T) {
 	config.Wrap(decoding.Transport)
 	tolerant, err := client.New(config, client.Options{Scheme: admin.Scheme(), Mapper: admin.RESTMapper()})
 	require.NoError(t, err)
-	var list v1alpha1.OutboxRelayList
+	var list v1beta1.OutboxRelayList
 	require.Error(t, admin.List(t.Context(), &list, client.InNamespace(f.namespace)))
 	require.NoError(t, tolerant.List(t.Context(), &list, client.InNamespace(f.namespace)))
 	require.NotEmpty(t, list.ResourceVersion)

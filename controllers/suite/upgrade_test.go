@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -24,7 +24,7 @@ func (f *fixture) createOldFleets(n int) (names []string) {
 	f.Helper()
 	for i := range n {
 		names = append(names, fmt.Sprintf("fleet-%02d", i))
-		f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name = names[i] }))
+		f.create(f.outbox(func(o *v1beta1.OutboxRelay) { o.Name = names[i] }))
 	}
 	stop := f.startOperator(func(o *manager.Options) { o.RelayImage = "old" })
 	require.Eventually(f, func() bool { return len(f.running("old")) == n }, waitTimeout, waitInterval)
@@ -64,11 +64,11 @@ func TestBrokenVersionHaltsUpgrade(t *testing.T) {
 	require.Eventually(t, func() bool { return len(begun()) == 2 }, waitTimeout, waitInterval)
 
 	// Scaling does not upgrade the fleet.
-	f.edit("fleet-04", func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.Mode, s.Replicas = v1alpha1.ScalingManual, new(int32(4)) })
+	f.edit("fleet-04", func(s *v1beta1.OutboxRelaySpec) { s.Scaling.Mode, s.Replicas = v1beta1.ScalingManual, new(int32(4)) })
 	require.Eventually(t, func() bool { return *f.deploymentOf("fleet-04").Spec.Replicas == 4 }, waitTimeout, waitInterval)
 	require.Equal(t, []string{"fleet-00", "fleet-01"}, begun())
 	// A change of the pod template does.
-	f.edit("fleet-05", func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
+	f.edit("fleet-05", func(s *v1beta1.OutboxRelaySpec) { s.BatchSize = 7 })
 	require.Eventually(t, func() bool { return slices.Contains(begun(), "fleet-05") }, waitTimeout, waitInterval)
 	require.Equal(t, []string{"fleet-00", "fleet-01", "fleet-05"}, begun())
 
@@ -85,23 +85,23 @@ func TestBrokenVersionHaltsUpgrade(t *testing.T) {
 func TestOutdatedImageSetsStalled(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	o := f.outbox(func(o *v1alpha1.OutboxRelay) {
+	o := f.outbox(func(o *v1beta1.OutboxRelay) {
 		o.Spec.Image, o.Spec.Ordering.OnFailed, o.Spec.Ordering.Mode = "relayfleet:pinned", "Skip", "Key"
 	})
 	f.create(o)
 	f.startOperator()
 	f.markDeployed(1)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 	settings := resources.SettingsOf(f.deployment()).Hash
 	f.pod(o, func(r *report.Report) {
 		*r = report.Report{Version: r.Version, Namespace: r.Namespace, Resource: r.Resource, Pod: r.Pod}
 		r.State, r.Settings, r.Refused = report.Refusing, settings, []string{"ordering.onFailed", "<b>", "unknown.setting"}
 	})
-	stalled := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonImageTooOld)
+	stalled := f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonImageTooOld)
 	require.Equal(t, "the relays' image is too old for ordering.onFailed: set spec.image to a newer image, or remove the setting; "+
 		"running relays keep their previous settings", stalled.Message)
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, conditions.ReasonImageTooOld)
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionFalse, conditions.ReasonImageTooOld)
 
-	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image, s.BatchSize = "", 7 })
-	f.wait("no Stalled any more", func(o *v1alpha1.OutboxRelay) bool { return f.conditionOf(o, v1alpha1.ConditionStalled) == nil })
+	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Image, s.BatchSize = "", 7 })
+	f.wait("no Stalled any more", func(o *v1beta1.OutboxRelay) bool { return f.conditionOf(o, v1beta1.ConditionStalled) == nil })
 }

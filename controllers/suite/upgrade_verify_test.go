@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 )
 
@@ -28,10 +28,10 @@ func TestRefusedVersionHaltsUpgrade(t *testing.T) {
 	names := f.createOldFleets(4)
 	f.startOperator(func(o *manager.Options) { o.RelayImage, o.Upgrades = "refused", 1 })
 	stalled := func() (fleets []string) {
-		var list v1alpha1.OutboxRelayList
+		var list v1beta1.OutboxRelayList
 		require.NoError(t, admin.List(t.Context(), &list, client.InNamespace(f.namespace)))
 		for _, o := range list.Items {
-			if meta.IsStatusConditionTrue(o.Status.Conditions, v1alpha1.ConditionStalled) {
+			if meta.IsStatusConditionTrue(o.Status.Conditions, v1beta1.ConditionStalled) {
 				fleets = append(fleets, o.Name)
 			}
 		}
@@ -39,8 +39,8 @@ func TestRefusedVersionHaltsUpgrade(t *testing.T) {
 	}
 	require.Eventually(t, func() bool { return len(stalled()) == 1 }, waitTimeout, waitInterval)
 	for size, name := range names {
-		f.edit(name, func(s *v1alpha1.OutboxRelaySpec) {
-			s.Scaling.Mode, s.Replicas = v1alpha1.ScalingManual, new(int32(size+2))
+		f.edit(name, func(s *v1beta1.OutboxRelaySpec) {
+			s.Scaling.Mode, s.Replicas = v1beta1.ScalingManual, new(int32(size+2))
 		})
 	}
 	for size, name := range names {
@@ -58,8 +58,8 @@ func TestTerminatingFleetDoesNotBlockUpgrade(t *testing.T) {
 	f.createOldFleets(3)
 	f.startOperator(func(o *manager.Options) { o.RelayImage, o.Upgrades = "new", 1 })
 	require.Eventually(t, func() bool { return image(f.deploymentOf("fleet-00").Spec) == "new" }, waitTimeout, waitInterval)
-	f.edit(lingering, func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.MaxReplicas = 9 }) // It has been seen, and waits.
-	var o v1alpha1.OutboxRelay
+	f.edit(lingering, func(s *v1beta1.OutboxRelaySpec) { s.Scaling.MaxReplicas = 9 }) // It has been seen, and waits.
+	var o v1beta1.OutboxRelay
 	require.NoError(t, admin.Get(t.Context(), types.NamespacedName{Namespace: f.namespace, Name: lingering}, &o))
 	o.Finalizers = []string{"example.com/lingers"}
 	require.NoError(t, admin.Update(t.Context(), &o))

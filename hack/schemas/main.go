@@ -26,6 +26,7 @@ type definition struct {
 		Names    struct{ Kind string }
 		Versions []struct {
 			Name   string
+			Served bool
 			Schema struct{ OpenAPIV3Schema object }
 		}
 	}
@@ -72,6 +73,9 @@ func writeSchemas(source, folder string) error {
 		return err
 	}
 	for _, version := range d.Spec.Versions {
+		if !version.Served {
+			continue
+		}
 		schema := version.Schema.OpenAPIV3Schema
 		if err := addHeader(schema, d.Spec.Group+"/"+version.Name, d.Spec.Names.Kind); err != nil {
 			return err

@@ -1,16 +1,13 @@
-// Command versions rewrites CRD files that have only v1alpha1, so that they also serve v1beta1.
-// It also unwraps their descriptions.
+// Command versions adds the unserved version v1alpha1 to CRD files that have only v1beta1. It also
+// unwraps their descriptions.
 //
-// Both versions have the same fields, so the API server converts between them without a webhook.
-// They differ only in the schema defaults and the rule below, and in the column REASON of kubectl
-// get. v1alpha1 is stored, and the API server applies its defaults whenever it reads an object. So
-// an object that was stored without these fields keeps its meaning, whichever version a client asks
-// for.
+// Clusters may hold objects that are stored as v1alpha1, and managed fields that name it. With less
+// than the full schema and its own defaults, the API server would erase or change their specs.
+// docs/contributing/decisions/0020-one-api-version.md has the details.
 package main
 
 import (
 	"errors"
-	"fmt"
 	"log"
 	"os"
 
@@ -19,21 +16,14 @@ import (
 
 type object = map[string]any
 
-// defaults are the fields of an OutboxRelay's spec whose default depends on the version.
-var defaults = []struct {
-	parent, field     string
-	v1alpha1, v1beta1 any
+// storedDefaults are the values that an OutboxRelay has if it is stored as v1alpha1 without them.
+var storedDefaults = []struct {
+	parent, field string
+	value         any
 }{
-	{"mapping", "preset", "Relayfleet", "Queue"},
-	{"kafka", "compression", "LZ4", "None"},
-	{"destination", "protect", false, true},
-}
-
-// pinRule is on schemaRegistry itself, because the API server skips a rule whose object a request
-// does not change. So a fleet that v1alpha1 has admitted can still be patched.
-var pinRule = object{
-	"rule":    "self.?avroInput.orValue('JSON') != 'Binary' || has(self.versions) && size(self.versions) > 0",
-	"message": "avroInput Binary needs versions: encoded Avro does not say which version wrote it, so pin the version that the application writes",
+	{"mapping", "preset", "Relayfleet"},
+	{"kafka", "compression", "LZ4"},
+	{"destination", "protect", false},
 }
 
 func main() {
@@ -55,27 +45,21 @@ func rewrite(path string) error {
 			return err
 		}
 	}
-	alpha, beta := onlyVersion(crd), onlyVersion(second)
-	if alpha == nil {
+	alpha, beta := onlyVersion(second), onlyVersion(crd)
+	if beta == nil {
 		return errors.New("the file must have one version")
 	}
-	beta["name"], beta["storage"] = "v1beta1", false
-	// kubectl apply keeps a copy of the CRD in an annotation of at most 256 KiB, and kubectl explain
-	// reads v1beta1.
+	alpha["name"], alpha["served"], alpha["storage"] = "v1alpha1", false, false
+	// kubectl apply keeps a copy of the CRD in an annotation of at most 256 KiB.
 	eachSchema(child(alpha, "schema", "openAPIV3Schema"), dropDescription)
 	eachSchema(child(beta, "schema", "openAPIV3Schema"), unwrapDescription)
 	if child(crd, "spec", "names")["kind"] == "OutboxRelay" {
-		for _, d := range defaults {
-			setDefault(alpha, d.parent, d.field, d.v1alpha1)
-			setDefault(beta, d.parent, d.field, d.v1beta1)
-		}
-		registry := child(beta, "schema", "openAPIV3Schema", "properties", "spec", "properties", "schemaRegistry")
-		rules, _ := registry["x-kubernetes-validations"].([]any)
-		registry["x-kubernetes-validations"] = append(rules, pinRule)
-		// Scripts may rely on the column of v1alpha1, which is the reason of Ready and so hides an
-		// outage.
-		if err := setColumn(beta, "Reason", ".status.summary.reason"); err != nil {
-			return err
+		for _, d := range storedDefaults {
+			parent := child(alpha, "schema", "openAPIV3Schema", "properties", "spec", "properties", d.parent)
+			child(parent, "properties", d.field)["default"] = d.value
+			if parent["default"] != nil {
+				parent["default"] = object{d.field: d.value}
+			}
 		}
 	}
 	child(crd, "spec")["versions"] = []any{alpha, beta}
@@ -91,27 +75,6 @@ func onlyVersion(crd object) (version object) {
 		version, _ = versions[0].(object)
 	}
 	return version
-}
-
-// setDefault also gives an optional parent a default, because the API server applies none below a
-// missing field.
-func setDefault(version object, parent, field string, value any) {
-	schema := child(version, "schema", "openAPIV3Schema", "properties", "spec", "properties", parent)
-	child(schema, "properties", field)["default"] = value
-	if schema["required"] == nil {
-		schema["default"] = object{field: value}
-	}
-}
-
-func setColumn(version object, name, path string) error {
-	columns, _ := version["additionalPrinterColumns"].([]any)
-	for _, entry := range columns {
-		if column, _ := entry.(object); column["name"] == name {
-			column["jsonPath"] = path
-			return nil
-		}
-	}
-	return fmt.Errorf("there is no printer column %s", name)
 }
 
 // child is nil if the path leads to no object.

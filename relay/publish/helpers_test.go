@@ -38,7 +38,7 @@ func newCluster(tb testing.TB, options ...kfake.Opt) *kfake.Cluster {
 }
 
 func configFor(servers []string, change ...func(*publish.Config)) publish.Config {
-	config := publish.Config{Kafka: settings.Kafka{BootstrapServers: servers}, Topic: fleetTopic, RequestTimeout: timeout}
+	config := publish.Config{Kafka: settings.Kafka{BootstrapServers: servers, Compression: settings.LZ4}, Topic: fleetTopic, RequestTimeout: timeout}
 	for _, c := range change {
 		c(&config)
 	}

@@ -94,6 +94,7 @@ func scratchSettings(fleet settings.Settings, topic string) (settings.Settings, 
 		Fleet: settings.Fleet{Name: name}, Table: settings.Table{Schema: name, Name: "scratch_outbox"}, Topic: topic,
 		Database: fleet.Database, Kafka: fleet.Kafka, LeaseDurationSeconds: leaseSeconds,
 		Mapping: settings.Mapping{Preset: settings.PresetQueue}, Delivery: settings.ExactlyOnce,
+		Destination: settings.Destination{Protect: new(false)}, // No other fleet uses the scratch table.
 	}
 	s.Database.Pooling = settings.PoolingSession
 	if fleet.WakeUp.Mode == settings.WakeUpPoll {

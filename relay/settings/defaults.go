@@ -18,11 +18,8 @@ const (
 
 // withDefaults fills in unset values. It keeps invalid ones for validate to report.
 func (s Settings) withDefaults() Settings {
-	if s.Version == LatestVersion {
-		setDefault(&s.Mapping.Preset, PresetQueue)
-		setDefault(&s.Kafka.Compression, CompressionNone)
-		setDefault(&s.Destination.Protect, new(true))
-	}
+	setDefault(&s.Mapping.Preset, PresetQueue)
+	setDefault(&s.Destination.Protect, new(true))
 	if topic, columns, _ := splitTemplate(s.TopicFrom.Template); len(columns) == 0 {
 		// A template without columns names one topic, so make that the fleet's topic. Relays then
 		// check and create it, and wait for it without using up attempts.
@@ -32,7 +29,6 @@ func (s Settings) withDefaults() Settings {
 	setDefault(&s.MaxClaimSeconds, min(defaultClaimLeases*max(s.LeaseDurationSeconds, 0), maxClaimSeconds))
 	setDefault(&s.MaxBytesInFlight, defaultMaxBytesInFlight)
 	s.Database, s.Kafka = s.Database.WithDefaults(), s.Kafka.WithDefaults()
-	setDefault(&s.Mapping.Preset, PresetRelayfleet)
 	if s.Mapping.ByShard() {
 		setDefault(&s.BatchSize, defaultShardBatchSize)
 		setDefault(&s.Retention.Policy, RetentionDelete)
@@ -93,7 +89,7 @@ func (k Kafka) WithDefaults() Kafka {
 		k.TLS = new(*k.TLS)
 		setDefault(&k.TLS.Mode, TLSVerifyFull)
 	}
-	setDefault(&k.Compression, LZ4)
+	setDefault(&k.Compression, CompressionNone)
 	setDefault(&k.Partitioner, Murmur2)
 	return k
 }

@@ -1,11 +1,5 @@
 package settings
 
-import (
-	"encoding/json"
-	"errors"
-	"os"
-)
-
 // Destination protects a table against a fleet that would publish its rows to another Kafka cluster
 // or topic.
 type Destination struct {
@@ -41,21 +35,6 @@ func (s Settings) EffectiveTopicFrom() TopicFrom {
 		return TopicFrom{Template: m.TopicTemplate}
 	}
 	return TopicFrom{Column: m.Topic}
-}
-
-// DestinationVariable is the environment variable in which the operator passes the "destination"
-// section of the settings, as JSON. Nearly every fleet has that section, and if it were in the
-// file, relays pinned to an older image would refuse it as an unknown key.
-const DestinationVariable = "RELAYFLEET_DESTINATION"
-
-// withOperatorsDestination reads DestinationVariable, if the operator has written the file.
-func (s Settings) withOperatorsDestination() (Settings, error) {
-	if value := os.Getenv(DestinationVariable); value != "" && s.Fleet.UID != "" {
-		if json.Unmarshal([]byte(value), &s.Destination) != nil {
-			return s, errors.New(DestinationVariable + " must be the key destination as JSON")
-		}
-	}
-	return s, nil
 }
 
 // maxClusterID is the longest accepted cluster id. Kafka generates 22 characters, but other brokers

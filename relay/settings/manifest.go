@@ -21,8 +21,21 @@ type manifest struct {
 	Items            []manifest
 }
 
-// versionOfAPI has the version of the settings whose defaults are those of an API version.
-var versionOfAPI = map[string]int{"outbox.relayfleet.io/v1alpha1": Version, "outbox.relayfleet.io/v1beta1": LatestVersion}
+const apiGroup = "outbox.relayfleet.io/"
+
+// CheckAPIVersion returns an error that says what to change, unless the API server serves that
+// version of the kind.
+func CheckAPIVersion(apiVersion, kind string) error {
+	const served = apiGroup + "v1beta1"
+	switch {
+	case apiVersion == served:
+		return nil
+	case apiVersion == apiGroup+"v1alpha1" && kind == "OutboxRelay":
+		return fmt.Errorf("apiVersion: write %s in place of v1alpha1, and in the spec %s", served, keepOldDefaults)
+	default:
+		return errors.New("apiVersion: write " + served)
+	}
+}
 
 // operatorFields are the fields of a spec that refer to Secrets, or that only the operator reads.
 var operatorFields = []string{
@@ -96,10 +109,13 @@ func findManifest(file []byte, fleet Fleet) (manifest, error) {
 }
 
 func (m manifest) settings() (s Settings, _ error) {
-	s.Version = versionOfAPI[m.APIVersion]
-	if s.Version == 0 || m.Spec == nil {
-		return s, errors.New("an OutboxRelay needs a spec, and apiVersion outbox.relayfleet.io/v1beta1 or v1alpha1")
+	if err := CheckAPIVersion(m.APIVersion, m.Kind); err != nil {
+		return s, err
 	}
+	if m.Spec == nil {
+		return s, errors.New("an OutboxRelay needs a spec")
+	}
+	s.Version = Version
 	for _, path := range operatorFields {
 		parent, key, _ := strings.Cut(path, ".")
 		nested, _ := m.Spec[parent].(map[string]any)

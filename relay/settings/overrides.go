@@ -26,20 +26,16 @@ func ParseWith(data []byte, o Overrides) (Settings, error) {
 		return Settings{}, fmt.Errorf("parse settings: %w", err)
 	}
 	s.hash = Hash(data)
-	s, err := s.withOperatorsDestination()
-	if err := cmp.Or(err, s.Fleet.checkNamespace()); err != nil {
+	if err := s.Fleet.checkNamespace(); err != nil {
 		return Settings{}, fmt.Errorf("settings: %w", err)
 	}
 	return o.complete(s)
 }
 
-// WithoutFile returns the settings of a relay that has only flags. It does not compress, because
-// not every consumer has every codec.
+// WithoutFile returns the settings of a relay that has only flags. It does not protect its
+// destination, because no flag could confirm a change of it.
 func WithoutFile(o Overrides) (Settings, error) {
-	return o.complete(Settings{
-		Version: Version, Table: Table{Schema: "public", Name: "outbox"},
-		Mapping: Mapping{Preset: PresetQueue}, Kafka: Kafka{Compression: CompressionNone},
-	})
+	return o.complete(Settings{Version: Version, Table: Table{Schema: "public", Name: "outbox"}, Destination: Destination{Protect: new(false)}})
 }
 
 func (o Overrides) complete(s Settings) (_ Settings, err error) {

@@ -13,13 +13,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// The versions of the format have the same keys, and differ in three defaults; see withDefaults.
-const (
-	// Version is the one that Render writes, because every release reads it.
-	Version = 1
-	// LatestVersion has the defaults that the manual recommends.
-	LatestVersion = 2
-)
+// Version is the version of the format.
+const Version = 2
 
 // Settings is the whole file. Durations are whole seconds with the unit in the
 // key, as in the resource.

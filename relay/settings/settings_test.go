@@ -90,7 +90,7 @@ func TestRenderedSettingsAreReadBackAndOnlySetKeysAreWritten(t *testing.T) {
 // Any file is accepted or refused, as a relay's, as a replay's, and by what explains a refusal.
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(minimal))
-	f.Add([]byte("version: 1\nretry: {maxAgeSeconds: null}"))
+	f.Add([]byte("version: 2\nretry: {maxAgeSeconds: null}"))
 	f.Add([]byte(minimal + "replay: {selection: {failedBefore: 2026-12-01T10:00:00Z, ids: ['1']}, reason: r, requestedBy: b}"))
 	f.Add([]byte(minimal + "topicFrom: {template: 'a.{b}'}\nmapping: {headers: [{name: a, column: b}]}\nnew: {a: {b: 1}}"))
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -111,4 +111,17 @@ func FuzzParse(f *testing.F) {
 		_, err = Parse(rendered)
 		require.NoError(t, err)
 	})
+}
+
+func TestFileOfVersion1IsRefusedWithTheLinesToWrite(t *testing.T) {
+	old := strings.Replace(minimal, "version: 2", "version: 1", 1) + "mapping: {statuses: {sent: DONE}}"
+	_, err := Parse([]byte(old))
+	require.Regexp(t, `^settings: version: write 2 .*mapping: {preset: Relayfleet}, kafka: {compression: LZ4}, destination: {protect: false}$`, err)
+	require.Equal(t, []string{"version"}, Refused([]byte(old)).Keys)
+}
+
+func TestRelayWithFlagsAloneDoesNotProtectItsDestination(t *testing.T) {
+	s, err := WithoutFile(Overrides{DatabaseURL: "postgres://localhost/shop", DatabaseOnly: true})
+	require.NoError(t, err)
+	require.False(t, s.Destination.IsProtected())
 }

@@ -15,10 +15,19 @@ const maxIdentifier = 63
 // maxClaimSeconds bounds MaxClaimSeconds.
 const maxClaimSeconds = 7200
 
+// keepOldDefaults tells the owner of a file of version 1, or of a manifest of v1alpha1, how to keep
+// its meaning.
+const keepOldDefaults = "keep the defaults that it had by adding those of these lines whose keys it lacks: " +
+	"mapping: {preset: Relayfleet}, kafka: {compression: LZ4}, destination: {protect: false}"
+
 // validate returns every problem at once, each with the path of its key.
 func (s Settings) validate() error {
 	var p problems
-	p.check(s.Version == Version || s.Version == LatestVersion, "version", "must be %d or %d, not %d", LatestVersion, Version, s.Version)
+	if s.Version == 1 { // Its other problems would come from the defaults that differ.
+		p.check(false, "version", "write 2 in place of 1, and %s", keepOldDefaults)
+		return errors.Join(p...)
+	}
+	p.check(s.Version == Version, "version", "must be %d, not %d", Version, s.Version)
 	p.identifier("table.schema", s.Table.Schema)
 	p.identifier("table.name", s.Table.Name)
 	p.topics(s)

@@ -24,7 +24,7 @@ var (
 func (p *problems) records(s Settings) {
 	if s.SchemaRegistry != nil {
 		p.schemaRegistry(*s.SchemaRegistry)
-		needsPin := s.Version != Version && s.SchemaRegistry.AvroInput == AvroFromBinary
+		needsPin := s.SchemaRegistry.AvroInput == AvroFromBinary
 		p.check(!needsPin || len(s.SchemaRegistry.Versions) > 0, "schemaRegistry.versions",
 			"is required with avroInput Binary: "+
 				"encoded Avro does not say which version wrote it, so pin the version that the application writes")

@@ -144,6 +144,7 @@ func (o *relayProcess) start(_ context.Context, s *services) (err error) {
 		Mapping:              o.mapping,
 		Topic:                s.topic,
 		LeaseDurationSeconds: int(lease.Seconds()),
+		Destination:          settings.Destination{Protect: new(false)},
 		Ordering:             o.ordering,
 		Delivery:             o.delivery,
 		WakeUp:               o.wakeUp,

@@ -72,7 +72,8 @@ func newFixtureWithoutTable(t *testing.T, server *pgserver.Server, b budget) *fi
 	t.Cleanup(f.broker.Close)
 	f.settings = settings.Settings{
 		Table: settings.Table(f.Table), Topic: topic, Mapping: settings.Mapping{Preset: b.preset}, Delivery: b.delivery,
-		Database: f.Config().Database, Kafka: settings.Kafka{BootstrapServers: f.broker.ListenAddrs()},
+		Database: f.Config().Database, Kafka: settings.Kafka{BootstrapServers: f.broker.ListenAddrs(), Compression: settings.LZ4},
+		Destination:          settings.Destination{Protect: new(false)},
 		LeaseDurationSeconds: 300, // The drain holds its batches for a while.
 	}
 	if !f.settings.Mapping.ByShard() {

@@ -114,10 +114,11 @@ func (r Recording) settings(t *testing.T, server *pgserver.Server, cluster *kafk
 	require.NoError(t, os.WriteFile(file, []byte(uri), 0o600))
 	s := settings.Settings{
 		Fleet: settings.Fleet{Namespace: "shop", Name: r.Name, UID: "uid"}, Table: settings.Table(r.Table()),
-		Mapping:  settings.Mapping{Preset: settings.PresetDebezium},
-		Ordering: settings.Ordering{Mode: settings.OrderNone},
-		Database: settings.Database{URIFile: file, TLS: settings.TLS{CAFile: server.CAFile()}},
-		Kafka:    settings.Kafka{BootstrapServers: cluster.Addresses()},
+		Mapping:     settings.Mapping{Preset: settings.PresetDebezium},
+		Destination: settings.Destination{Protect: new(false)},
+		Ordering:    settings.Ordering{Mode: settings.OrderNone},
+		Database:    settings.Database{URIFile: file, TLS: settings.TLS{CAFile: server.CAFile()}},
+		Kafka:       settings.Kafka{BootstrapServers: cluster.Addresses()},
 	}
 	if r.Placement != "" {
 		for placed := range strings.SplitSeq(r.Placement, ",") {

@@ -43,13 +43,15 @@ kind: Secret
 metadata: {name: db, namespace: %[1]s}
 stringData: {uri: %[2]q, ca.crt: %[3]q}
 ---
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata: {name: orders, namespace: %[1]s}
 spec:
   table: %[4]s
   topic: %[1]s
+  mapping: {preset: Relayfleet}
   ordering: {mode: None}
+  destination: {protect: false}
   database:
     uriFrom: {secretKeyRef: {name: db, key: %[5]s}}
     tls: {caFrom: {secretKeyRef: {name: db, key: ca.crt}}}

@@ -19,7 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
@@ -206,7 +206,7 @@ func TestHistoryStaysAndTheKeyCanChange(t *testing.T) {
 	defer deleteFleet(t, p.name)
 
 	awaitReason(t, p.name, "Ready", "ExistingRows", "copy the suggested fields first", "Publish sends the rows that it marks too, and deletes them at once")
-	var relay v1alpha1.OutboxRelay
+	var relay v1beta1.OutboxRelay
 	require.NoError(t, testStack.Kubectl.Get(t.Context(), &relay, "outboxrelay/orders", "-n", p.name))
 	require.Regexp(t, `"processed_at".* Copy the suggested fields first`, fleet.Summarize(&relay, time.Now()).Next)
 	output := p.runAdvisedCommand(t, app)
@@ -244,14 +244,14 @@ func TestHistoryStaysAndTheKeyCanChange(t *testing.T) {
 func (p pollersTable) awaitRollout(t *testing.T) {
 	t.Helper()
 	require.NoError(t, stack.Await(t.Context(), 4*time.Minute, "the spec is rolled out", func(ctx context.Context) (bool, string, error) {
-		var relay v1alpha1.OutboxRelay
+		var relay v1beta1.OutboxRelay
 		if err := testStack.Kubectl.Get(ctx, &relay, "outboxrelay/orders", "-n", p.name); err != nil {
 			return false, "", err
 		}
 		all := relay.Status.Conditions
-		ready := meta.FindStatusCondition(all, v1alpha1.ConditionReady)
-		isReady := meta.IsStatusConditionTrue(all, v1alpha1.ConditionReady) && ready.ObservedGeneration == relay.Generation
-		isDone := meta.IsStatusConditionTrue(all, v1alpha1.ConditionProvisioned) && !meta.IsStatusConditionTrue(all, v1alpha1.ConditionReconciling)
+		ready := meta.FindStatusCondition(all, v1beta1.ConditionReady)
+		isReady := meta.IsStatusConditionTrue(all, v1beta1.ConditionReady) && ready.ObservedGeneration == relay.Generation
+		isDone := meta.IsStatusConditionTrue(all, v1beta1.ConditionProvisioned) && !meta.IsStatusConditionTrue(all, v1beta1.ConditionReconciling)
 		stopping, err := testStack.Kubectl.Run(ctx, "get", "pods", "-n", p.name, "-o", "jsonpath={.items[*].metadata.deletionTimestamp}")
 		return isReady && isDone && strings.TrimSpace(stopping) == "", fmt.Sprint(ready), err
 	}))
@@ -277,11 +277,11 @@ var advisedCommand = regexp.MustCompile("`kubectl ([^`]+)`")
 // runAdvisedCommand waits until the condition Ready has a command, and returns its output.
 func (p pollersTable) runAdvisedCommand(t *testing.T, app *shop) string {
 	t.Helper()
-	var relay v1alpha1.OutboxRelay
+	var relay v1beta1.OutboxRelay
 	var message string
 	require.NoError(t, stack.Await(t.Context(), 3*time.Minute, "the status has a command", func(ctx context.Context) (bool, string, error) {
 		err := testStack.Kubectl.Get(ctx, &relay, "outboxrelay/orders", "-n", p.name)
-		if ready := meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
+		if ready := meta.FindStatusCondition(relay.Status.Conditions, v1beta1.ConditionReady); ready != nil {
 			message = ready.Message
 		}
 		return advisedCommand.MatchString(message), message, err

@@ -51,13 +51,15 @@ apiVersion: v1
 kind: Namespace
 metadata: {name: %[1]s, labels: {pod-security.kubernetes.io/enforce: restricted}}
 ---
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata: {name: orders, namespace: %[1]s}
 spec:
   table: outbox
   topic: %[1]s
+  mapping: {preset: Relayfleet}
   ordering: {mode: None}
+  destination: {protect: false}
   leaseDurationSeconds: 10
   database:
     uriFrom: {secretKeyRef: {name: db-app, key: uri}}
@@ -121,7 +123,7 @@ func checkOutboxReplay(t *testing.T, pool *pgxpool.Pool) {
 	require.NoError(t, err)
 	require.Equal(t, 20, strings.Count(listed, "refused"), listed)
 	require.NoError(t, testStack.Kubectl.Apply(t.Context(), fmt.Sprintf(`
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxReplay
 metadata: {name: again, namespace: %s}
 spec:

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/utils/ptr"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 )
 
@@ -69,7 +69,7 @@ func checkBurst(t *testing.T) {
 	const target, limit = 30 * time.Second, 3 * time.Minute
 	f := startPausedFleet(t, "burst", sideBySide, 0.04)
 	f.commitBurst(49_000)
-	f.until(6*time.Minute, "the burst is published", func(v1alpha1.OutboxRelayStatus) bool {
+	f.until(6*time.Minute, "the burst is published", func(v1beta1.OutboxRelayStatus) bool {
 		return f.query(t, "EXISTS (SELECT FROM outbox)") == "false"
 	})
 	over, sizes := time.Since(f.started)-target, sizesOf(f.status())
@@ -97,7 +97,7 @@ func checkSaturatedDatabaseWithGaps(t *testing.T) {
 	defer run("ALTER ROLE saturated CONNECTION LIMIT -1") // The role outlives the test.
 
 	isRefusing, outages := false, 0
-	follow := func(s v1alpha1.OutboxRelayStatus) {
+	follow := func(s v1beta1.OutboxRelayStatus) {
 		require.LessOrEqual(t, *s.Scaling.DesiredReplicas, int32(2), "a step has followed one that gained nothing")
 		if s.Scaling.Reason == "DatabaseUnavailable" {
 			outages++
@@ -112,12 +112,12 @@ func checkSaturatedDatabaseWithGaps(t *testing.T) {
 		isRefusing = isGap
 	}
 	f.commitBurst(100_000)
-	f.until(7*time.Minute+30*time.Second, "the step is undone", func(s v1alpha1.OutboxRelayStatus) bool {
+	f.until(7*time.Minute+30*time.Second, "the step is undone", func(s v1beta1.OutboxRelayStatus) bool {
 		follow(s)
 		return len(sizesOf(s)) >= 2
 	})
 	end := time.Now().Add(gapEvery + gap)
-	f.until(3*time.Minute, "another gap has passed", func(s v1alpha1.OutboxRelayStatus) bool {
+	f.until(3*time.Minute, "another gap has passed", func(s v1beta1.OutboxRelayStatus) bool {
 		follow(s)
 		return time.Now().After(end)
 	})
@@ -133,9 +133,9 @@ func checkSlowdownAfterAStep(t *testing.T) {
 	f := startPausedFleet(t, "slower", sideBySide, 0.03)
 	f.mayRevert = true
 	f.commitBurst(60_000)
-	f.until(3*time.Minute, "the fleet grows", func(s v1alpha1.OutboxRelayStatus) bool { return ptr.Deref(s.ReadyReplicas, 0) > 1 })
+	f.until(3*time.Minute, "the fleet grows", func(s v1beta1.OutboxRelayStatus) bool { return ptr.Deref(s.ReadyReplicas, 0) > 1 })
 	f.exec(t, fmt.Sprintf(pauseFunction, sideBySide, 0.15))
-	f.until(8*time.Minute, "the relay is taken back", func(s v1alpha1.OutboxRelayStatus) bool { return len(sizesOf(s)) >= 3 })
+	f.until(8*time.Minute, "the relay is taken back", func(s v1beta1.OutboxRelayStatus) bool { return len(sizesOf(s)) >= 3 })
 	require.Equal(t, []int32{2, 1, 2}, sizesOf(f.status())[:3])
 	require.Nil(t, f.status().Scaling.ScaleUpBlockedUntil)
 }

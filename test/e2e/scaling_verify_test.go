@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/utils/ptr"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/kafka"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/load"
@@ -95,18 +95,18 @@ func TestScalingBehindASlowLink(t *testing.T) {
 	require.Nil(t, idle.Scaling.PerRelayPerMinute, "the relay was never behind")
 
 	f.commitBurst(burstRows)
-	f.until(3*time.Minute, "the fleet grows", func(s v1alpha1.OutboxRelayStatus) bool { return ptr.Deref(s.ReadyReplicas, 0) > 1 })
+	f.until(3*time.Minute, "the fleet grows", func(s v1beta1.OutboxRelayStatus) bool { return ptr.Deref(s.ReadyReplicas, 0) > 1 })
 	require.EqualValues(t, 2, sizesOf(f.status())[0], "a backlog only doubles the fleet at first")
 	link.LimitBandwidth(connectionBandwidth * 4 / 10)
 	badUntil := time.Now().Add(time.Minute)
-	f.until(2*time.Minute, "the bad minute ends", func(v1alpha1.OutboxRelayStatus) bool { return time.Now().After(badUntil) })
+	f.until(2*time.Minute, "the bad minute ends", func(v1beta1.OutboxRelayStatus) bool { return time.Now().After(badUntil) })
 	link.LimitBandwidth(connectionBandwidth)
-	f.until(time.Minute, "an added relay has shards", func(v1alpha1.OutboxRelayStatus) bool {
+	f.until(time.Minute, "an added relay has shards", func(v1beta1.OutboxRelayStatus) bool {
 		owners, err := f.checker.Tables.ShardOwners(t.Context())
 		return err == nil && owners > 1
 	})
 	var reasons []string
-	f.until(7*time.Minute, "the burst is published", func(s v1alpha1.OutboxRelayStatus) bool {
+	f.until(7*time.Minute, "the burst is published", func(s v1beta1.OutboxRelayStatus) bool {
 		reasons = append(reasons, s.Scaling.Reason)
 		n, _ := broker.Admin().Records("scaling") // The next round asks again.
 		return n >= int64(published+burstRows)
@@ -115,15 +115,15 @@ func TestScalingBehindASlowLink(t *testing.T) {
 	require.Contains(t, slices.Compact(reasons), "CatchingUp")
 }
 
-func (f *scaledFleet) status() v1alpha1.OutboxRelayStatus {
+func (f *scaledFleet) status() v1beta1.OutboxRelayStatus {
 	f.t.Helper()
-	var relay v1alpha1.OutboxRelay
-	require.NoError(f.t, testStack.Kubectl.Get(f.t.Context(), &relay, "outboxrelays.v1alpha1.outbox.relayfleet.io", "orders", "-n", f.name))
+	var relay v1beta1.OutboxRelay
+	require.NoError(f.t, testStack.Kubectl.Get(f.t.Context(), &relay, "outboxrelays.outbox.relayfleet.io", "orders", "-n", f.name))
 	return relay.Status
 }
 
 // sizesOf lists the sizes that a fleet has had after its first one, oldest first.
-func sizesOf(s v1alpha1.OutboxRelayStatus) (sizes []int32) {
+func sizesOf(s v1beta1.OutboxRelayStatus) (sizes []int32) {
 	for _, change := range slices.Backward(s.Scaling.Recent) {
 		if change.From > 0 {
 			sizes = append(sizes, change.To)
@@ -134,7 +134,7 @@ func sizesOf(s v1alpha1.OutboxRelayStatus) (sizes []int32) {
 
 // until also fails if a step is undone unexpectedly, or if the reason contradicts the numbers
 // beside it.
-func (f *scaledFleet) until(limit time.Duration, what string, isDone func(v1alpha1.OutboxRelayStatus) bool) {
+func (f *scaledFleet) until(limit time.Duration, what string, isDone func(v1beta1.OutboxRelayStatus) bool) {
 	f.t.Helper()
 	for end := time.Now().Add(limit); ; time.Sleep(4 * time.Second) {
 		s := f.status()

@@ -32,7 +32,7 @@ kind: Secret
 metadata: {name: %[2]s-db, namespace: %[1]s}
 stringData: {uri: %[3]q, ca.crt: %[4]q}
 ---
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata: {name: %[2]s, namespace: %[1]s}
 spec:
@@ -40,6 +40,7 @@ spec:
   topic: %[2]s.events
   mapping: {preset: %[6]s}
   ordering: {mode: %[7]s}
+  destination: {protect: false}
   batchSize: 50
   database:
     uriFrom: {secretKeyRef: {name: %[2]s-db, key: uri}}

@@ -83,37 +83,43 @@ kind: Secret
 metadata: {name: broker, namespace: %[1]s}
 stringData: {password: %[3]q, client: %[4]q}
 ---
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata: {name: orders, namespace: %[1]s}
 spec:
   table: outbox
   topic: %[1]s
+  mapping: {preset: Relayfleet}
   ordering: {mode: None}
+  destination: {protect: false}
   database:
     uriFrom: {secretKeyRef: {name: first, key: uri}}
     tls: {caFrom: {secretKeyRef: {name: first, key: ca.crt}}}
   kafka: {bootstrapServers: [%[2]q]}
 ---
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata: {name: passwords, namespace: %[1]s}
 spec:
   table: passwords
   topic: %[1]s
+  mapping: {preset: Relayfleet}
   ordering: {mode: None}
+  destination: {protect: false}
   database: {uriFrom: {secretKeyRef: {name: first, key: uri}}}
   kafka:
     bootstrapServers: [%[2]q]
     authentication: {type: SCRAM-SHA-512, username: relay, passwordFrom: {secretKeyRef: {name: broker, key: password}}}
 ---
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata: {name: tokens, namespace: %[1]s}
 spec:
   table: tokens
   topic: %[1]s
+  mapping: {preset: Relayfleet}
   ordering: {mode: None}
+  destination: {protect: false}
   database: {uriFrom: {secretKeyRef: {name: first, key: uri}}}
   kafka:
     bootstrapServers: [%[2]q]

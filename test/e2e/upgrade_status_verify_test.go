@@ -14,7 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
@@ -23,14 +23,14 @@ const statusDelay = 30 * time.Second
 
 // observedFleet is a resource with its pods, which were read after it.
 type observedFleet struct {
-	v1alpha1.OutboxRelay
+	v1beta1.OutboxRelay
 	// readyImages has an entry for each pod that is ready and not being deleted.
 	readyImages []string
 	pods        int
 }
 
 func readFleets(ctx context.Context, namespace string) (map[string]*observedFleet, error) {
-	var relays v1alpha1.OutboxRelayList
+	var relays v1beta1.OutboxRelayList
 	// The version is named, because kubectl remembers a preferred version that an older CRD does not
 	// serve.
 	if err := testStack.Kubectl.Get(ctx, &relays, "outboxrelays.v1alpha1.outbox.relayfleet.io", "-n", namespace); err != nil {
@@ -61,26 +61,26 @@ func (f *observedFleet) is(condition string) bool {
 }
 
 func (f *observedFleet) isSettled() bool {
-	return len(f.falseClaims()) == 0 && len(f.outdatedClaims()) == 0 && !f.is(v1alpha1.ConditionReconciling) && f.pods == 2 &&
-		f.is(v1alpha1.ConditionBacklogKnown)
+	return len(f.falseClaims()) == 0 && len(f.outdatedClaims()) == 0 && !f.is(v1beta1.ConditionReconciling) && f.pods == 2 &&
+		f.is(v1beta1.ConditionBacklogKnown)
 }
 
 // falseClaims lists what must never be said of a fleet that publishes all the time.
 func (f *observedFleet) falseClaims() (claims []string) {
 	mustNotBeFalse := []string{
-		v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionBrokerReachable, v1alpha1.ConditionSchemaValid,
-		v1alpha1.ConditionTableOwned, v1alpha1.ConditionKeyOrderKept,
+		v1beta1.ConditionDatabaseReachable, v1beta1.ConditionBrokerReachable, v1beta1.ConditionSchemaValid,
+		v1beta1.ConditionTableOwned, v1beta1.ConditionKeyOrderKept,
 	}
 	for _, c := range f.Status.Conditions {
-		if c.Type == v1alpha1.ConditionStalled || c.Status == "False" && slices.Contains(mustNotBeFalse, c.Type) ||
-			c.Status != "True" && (c.Type == v1alpha1.ConditionReady || c.Type == v1alpha1.ConditionAvailable) {
+		if c.Type == v1beta1.ConditionStalled || c.Status == "False" && slices.Contains(mustNotBeFalse, c.Type) ||
+			c.Status != "True" && (c.Type == v1beta1.ConditionReady || c.Type == v1beta1.ConditionAvailable) {
 			claims = append(claims, fmt.Sprintf("%s is %s with %s: %s", c.Type, c.Status, c.Reason, c.Message))
 		}
 	}
 	if len(f.readyImages) == 0 {
 		claims = append(claims, "no relay is ready")
 	}
-	if !f.is(v1alpha1.ConditionReconciling) && !slices.Contains(f.readyImages, f.Status.Image) {
+	if !f.is(v1beta1.ConditionReconciling) && !slices.Contains(f.readyImages, f.Status.Image) {
 		claims = append(claims, "the rollout is reported as done, and no ready relay has "+f.Status.Image)
 	}
 	return claims
@@ -95,7 +95,7 @@ func (f *observedFleet) outdatedClaims() (fields []string) {
 	if f.Status.ReadyReplicas == nil || int(*f.Status.ReadyReplicas) != len(f.readyImages) {
 		fields = append(fields, "readyReplicas")
 	}
-	if !f.is(v1alpha1.ConditionReconciling) && slices.ContainsFunc(f.readyImages, func(image string) bool { return image != f.Status.Image }) {
+	if !f.is(v1beta1.ConditionReconciling) && slices.ContainsFunc(f.readyImages, func(image string) bool { return image != f.Status.Image }) {
 		fields = append(fields, "image")
 	}
 	return fields

@@ -93,7 +93,7 @@ func TestKafkaJSReadsABurst(t *testing.T) {
 
 	// The same burst is large enough to be compressed where a codec is set.
 	settings := filepath.Join(t.TempDir(), "relay.yaml")
-	write(t, settings, "version: 1\ntable: {schema: public, name: outbox}\nmapping: {preset: Queue}\nkafka: {compression: LZ4}\n")
+	write(t, settings, "version: 2\ndestination: {protect: false}\ntable: {schema: public, name: outbox}\nmapping: {preset: Queue}\nkafka: {compression: LZ4}\n")
 	compressed, _ := burst("--config", settings)
 	require.Contains(t, compressed.fail(t), "LZ4 compression not implemented")
 }

@@ -28,7 +28,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 const (
@@ -98,7 +98,7 @@ func window(t *testing.T) time.Duration {
 type scaleTest struct {
 	*cluster
 	relays *relays
-	all    []*v1alpha1.OutboxRelay
+	all    []*v1beta1.OutboxRelay
 
 	mu sync.Mutex
 	// ready marks the resources with one desired and one ready relay.
@@ -176,16 +176,16 @@ func (f *scaleTest) endManager(t *testing.T, manager *exec.Cmd) {
 func (f *scaleTest) grow(t *testing.T, size int) {
 	t.Helper()
 	for i := len(f.all); i < size; i++ {
-		o := &v1alpha1.OutboxRelay{
+		o := &v1beta1.OutboxRelay{
 			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: fmt.Sprintf("orders-%04d", i)},
-			Spec: v1alpha1.OutboxRelaySpec{
-				Table: "outbox", Topic: "orders", Ordering: v1alpha1.Ordering{Mode: v1alpha1.OrderingNone},
-				Database: v1alpha1.Database{URIFrom: v1alpha1.SecretSource{SecretKeyRef: v1alpha1.KeyReference{Name: "database", Key: "uri"}}},
-				Kafka:    v1alpha1.Kafka{BootstrapServers: []string{"kafka:9092"}},
+			Spec: v1beta1.OutboxRelaySpec{
+				Table: "outbox", Topic: "orders", Ordering: v1beta1.Ordering{Mode: v1beta1.OrderingNone},
+				Database: v1beta1.Database{URIFrom: v1beta1.SecretSource{SecretKeyRef: v1beta1.KeyReference{Name: "database", Key: "uri"}}},
+				Kafka:    v1beta1.Kafka{BootstrapServers: []string{"kafka:9092"}},
 				// Decided at the first report that asks for it, and back soon after.
-				Scaling: v1alpha1.Scaling{
+				Scaling: v1beta1.Scaling{
 					MaxReplicas: 2, ScaleUpWindowSeconds: new(int32(0)), ScaleDownWindowSeconds: 30, CooldownSeconds: new(int32(0)),
-					OnIneffectiveScaleUp: v1alpha1.IneffectiveIgnore,
+					OnIneffectiveScaleUp: v1beta1.IneffectiveIgnore,
 				},
 			},
 		}
@@ -200,22 +200,22 @@ func (f *scaleTest) grow(t *testing.T, size int) {
 func (f *scaleTest) watch(ctx context.Context, t *testing.T) {
 	t.Helper()
 	f.ready = map[types.UID]bool{}
-	list, err := f.admin.Watch(ctx, &v1alpha1.OutboxRelayList{}, client.InNamespace(namespace))
+	list, err := f.admin.Watch(ctx, &v1beta1.OutboxRelayList{}, client.InNamespace(namespace))
 	require.NoError(t, err)
 	go func() {
 		for event := range list.ResultChan() {
-			if o, isRelay := event.Object.(*v1alpha1.OutboxRelay); isRelay {
+			if o, isRelay := event.Object.(*v1beta1.OutboxRelay); isRelay {
 				f.observe(o)
 			}
 		}
 	}()
 }
 
-func (f *scaleTest) observe(o *v1alpha1.OutboxRelay) {
+func (f *scaleTest) observe(o *v1beta1.OutboxRelay) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	s := o.Status
-	known := meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ConditionBacklogKnown)
+	known := meta.IsStatusConditionTrue(s.Conditions, v1beta1.ConditionBacklogKnown)
 	f.ready[o.UID] = known && s.Scaling != nil && *s.Scaling.DesiredReplicas == 1 && s.ReadyReplicas != nil && *s.ReadyReplicas == 1
 	if decided, awaited := f.decided[o.UID]; awaited && s.Scaling != nil && *s.Scaling.DesiredReplicas == 2 {
 		close(decided)

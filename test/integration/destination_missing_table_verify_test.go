@@ -20,8 +20,6 @@ func TestProtectedFleetPublishesWithoutTheTableOfDestinations(t *testing.T) {
 	t.Parallel()
 	f := newProtectedFleet(t)
 	f.consume()
-	f.Settings.Destination = settings.Destination{}
-	f.environment = []string{settings.DestinationVariable + `={"protect":true}`} // The operator passes it so.
 	r := f.start()
 	f.produce(100)
 	f.requireDelivered()

@@ -88,7 +88,7 @@ func TestCopyWithAnotherTopicNeverTakesAProtectedTable(t *testing.T) {
 
 	// The copy has the same name, is not protected itself, and has a role that was granted only what
 	// an earlier version needed.
-	f.Settings.Fleet.UID, f.Settings.Topic, f.Settings.Destination = "uid-of-the-copy", f.Name+"-copy", settings.Destination{}
+	f.Settings.Fleet.UID, f.Settings.Topic, f.Settings.Destination = "uid-of-the-copy", f.Name+"-copy", settings.Destination{Protect: new(false)}
 	f.Settings.Fleet.Namespace = "staging"
 	require.NoError(t, f.server.CreateRole(t.Context(), f.Role+"_copy"))
 	f.exec("GRANT CONNECT ON DATABASE " + f.Name + " TO " + f.Role + "_copy; " + f.Tables.Grants(f.Role+"_copy"))
@@ -144,7 +144,7 @@ func TestRecordDecidesBeforeTheFirstEventToAReplacedCluster(t *testing.T) {
 			f.Settings.Kafka.BootstrapServers = []string{address.Address()}
 			if !isRecorded {
 				f.requireDrains()
-				f.Settings.Destination.Protect = nil
+				f.Settings.Destination.Protect = new(false)
 			}
 			f.Settings.Fleet = settings.Fleet{}
 			r := f.start()
@@ -183,7 +183,7 @@ func TestTableChangesItsDestinationOnlyOnPurpose(t *testing.T) {
 	f.Settings.Fleet.UID = "made-again"
 	f.requireDrains()
 	require.Equal(t, "made-again "+f.Name+"-copy", f.record())
-	f.Settings.Fleet.UID, f.Settings.Destination.Protect = "unprotected", nil
+	f.Settings.Fleet.UID, f.Settings.Destination.Protect = "unprotected", new(false)
 	f.requireDrains()
 	require.Equal(t, "made-again "+f.Name+"-copy", f.record(), "a fleet without protection leaves the record of another")
 
@@ -201,7 +201,7 @@ func TestTableChangesItsDestinationOnlyOnPurpose(t *testing.T) {
 	f.requireDrains()
 	require.Equal(t, "staging "+f.Name+"-copy", f.record())
 
-	f.Settings.Destination = settings.Destination{}
+	f.Settings.Destination = settings.Destination{Protect: new(false)}
 	f.requireDrains()
 	require.Empty(t, f.record(), "the recorded fleet has turned its protection off")
 }

@@ -110,7 +110,7 @@ func TestFleetThatTurnsProtectionOnHasAlreadyPublished(t *testing.T) {
 	t.Parallel()
 	f := newProtectedFleet(t)
 	f.applySchema()
-	f.Settings.Destination.Protect = nil
+	f.Settings.Destination.Protect = new(false)
 	f.requireDrains()
 	require.True(t, f.becomesTrue("SELECT n_tup_del > 0 FROM pg_stat_user_tables WHERE relname = 'outbox'", soon))
 	f.Settings.Destination.Protect = new(true)
@@ -134,7 +134,7 @@ func TestRolesOfOtherOutboxesObeyARecordInTheOwnSchema(t *testing.T) {
 	f.exec("GRANT CONNECT ON DATABASE " + f.Name + " TO " + other + "; " + f.Tables.Grants(other))
 	f.write("other-uri", f.server.URL(f.Name, other))
 	f.Settings.Database.URIFile, f.Settings.Fleet.UID, f.Settings.Topic = filepath.Join(f.Dir, "other-uri"), "copy", "elsewhere"
-	f.Settings.Destination.Protect = nil
+	f.Settings.Destination.Protect = new(false)
 	f.start().awaitTable(problem.DestinationProtected)
 
 	f.exec("ALTER TABLE outbox OWNER TO " + other)

@@ -19,7 +19,7 @@ func forEachWay(t *testing.T, test func(l *laptop, drain func(...string) *progra
 			t.Parallel()
 			l := newLaptop(t)
 			config := filepath.Join(t.TempDir(), "relay.yaml")
-			require.NoError(t, os.WriteFile(config, []byte(`{version: 1, table: {schema: public, name: outbox}, mapping: {preset: `+string(preset)+`},
+			require.NoError(t, os.WriteFile(config, []byte(`{version: 2, destination: {protect: false}, table: {schema: public, name: outbox}, mapping: {preset: `+string(preset)+`},
   ordering: {mode: Key}, leaseDurationSeconds: 5, retry: {backoffSeconds: 1, maxBackoffSeconds: 1}}`), 0o600))
 			drain := func(flags ...string) *program {
 				return l.relay(append([]string{"--config", config, "--drain"}, flags...)...)

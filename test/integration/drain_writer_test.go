@@ -44,7 +44,7 @@ func newLimitedOutbox(t *testing.T, preset, ordering, perSecond string) *limited
 		o.insert = strings.ReplaceAll(o.insert, "{topic}", o.topic)
 		require.NoError(t, broker.Admin().CreateTopic(t.Context(), admin.Topic{Name: "outbox.event." + o.topic, Partitions: 1, Replicas: 1}))
 	}
-	require.NoError(t, os.WriteFile(o.config, []byte(`{version: 1, table: {schema: public, name: outbox}, mapping: {preset: `+preset+`},
+	require.NoError(t, os.WriteFile(o.config, []byte(`{version: 2, destination: {protect: false}, table: {schema: public, name: outbox}, mapping: {preset: `+preset+`},
   ordering: {mode: `+ordering+`}, maxEventsPerSecond: `+perSecond+`}`), 0o600))
 	o.run("--create", "--drain").requireExit(0)
 	return o

@@ -23,7 +23,6 @@ func TestJobsLogInWithCloudTokens(t *testing.T) {
 		bare := newBareFleet(t, false).fleet
 		bare.Settings = settings.Settings{
 			Fleet: settings.Fleet{Namespace: "shop", Name: bare.Name, UID: "uid"}, Table: settings.Table{Schema: "public", Name: "outbox"}, Topic: bare.Name,
-			Mapping: settings.Mapping{Preset: settings.PresetQueue},
 		}
 		f := bare.useCloud(provider, time.Hour)
 		config, err := settings.Render(f.Settings)

@@ -55,7 +55,6 @@ func TestProvisionJobLogsInWithIAM(t *testing.T) {
 	t.Parallel()
 	f, aws := newBareFleet(t, false).fleet, testnet.NewAWS(t, time.Hour)
 	f.Settings = settings.Settings{Fleet: settings.Fleet{Namespace: "shop", Name: f.Name, UID: "uid"}, Table: settings.Table{Schema: "public", Name: "outbox"}, Topic: f.Name}
-	f.Settings.Mapping.Preset = settings.PresetQueue
 	f.useIAM(aws)
 	f.useIRSA(aws)
 	config, err := settings.Render(f.Settings)

@@ -75,7 +75,7 @@ func (s services) createTable(t *testing.T, user shell) {
 	}
 	write("uri", s.database.URL("shop", "relay"))
 	write("owner-uri", s.database.URL("shop", "postgres"))
-	write("relay.yaml", fmt.Sprintf(`version: 1
+	write("relay.yaml", fmt.Sprintf(`version: 2
 table: {schema: public, name: outbox}
 topic: %s
 mapping: {preset: Queue}

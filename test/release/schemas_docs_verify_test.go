@@ -18,9 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/docs"
 )
 
-var schemaFiles = []string{
-	"outboxrelay_v1alpha1.json", "outboxrelay_v1beta1.json", "outboxreplay_v1alpha1.json", "outboxreplay_v1beta1.json",
-}
+var schemaFiles = []string{"outboxrelay_v1beta1.json", "outboxreplay_v1beta1.json"}
 
 // TestSchemas runs only the step of a release that writes the schemas, and uses them as
 // docs/guides/gitops.md says. A server on loopback plays the release's address.
@@ -51,19 +49,15 @@ func TestSchemas(t *testing.T) {
 		require.True(t, found)
 		require.Contains(t, user.run(t, "curl -fsS "+url), `"description": "leaseDurationSeconds is`)
 	})
-	for _, version := range []string{"v1alpha1", "v1beta1"} {
-		t.Run("samples in "+version, func(t *testing.T) {
-			require.NoError(t, os.RemoveAll(manifests))
-			require.NoError(t, os.CopyFS(manifests, os.DirFS(root+"/config/samples")))
-			user.run(t, `find manifests -name '*.yaml' -exec sed -i 's|relayfleet.io/v1beta1|relayfleet.io/`+version+`|' {} +`)
-			samples := user.run(t, "grep -rh '^kind: ' manifests | wc -l")
-			require.Contains(t, user.run(t, validate), "Valid: "+samples+", Invalid: 0, Errors: 0, Skipped: 0")
-		})
-		t.Run("changes in "+version, func(t *testing.T) { testChangedManifests(t, user, validate, version) })
-	}
+	t.Run("samples", func(t *testing.T) {
+		require.NoError(t, os.CopyFS(manifests, os.DirFS(root+"/config/samples")))
+		samples := user.run(t, "grep -rh '^kind: ' manifests | wc -l")
+		require.Contains(t, user.run(t, validate), "Valid: "+samples+", Invalid: 0, Errors: 0, Skipped: 0")
+	})
+	t.Run("changes", func(t *testing.T) { testChangedManifests(t, user, validate) })
 }
 
-func testChangedManifests(t *testing.T, user shell, validate, version string) {
+func testChangedManifests(t *testing.T, user shell, validate string) {
 	t.Helper()
 	const relay, replay = "orders.yaml", "replays/dry-run.yaml"
 	for _, tc := range []struct{ sample, old, new, refusal string }{
@@ -83,7 +77,7 @@ func testChangedManifests(t *testing.T, user shell, validate, version string) {
 		sample, err := os.ReadFile(filepath.Join(root, "config/samples", tc.sample))
 		require.NoError(t, err)
 		require.Contains(t, string(sample), tc.old)
-		changed := strings.NewReplacer(tc.old, tc.new, "relayfleet.io/v1beta1", "relayfleet.io/"+version).Replace(string(sample))
+		changed := strings.ReplaceAll(string(sample), tc.old, tc.new)
 		script := `rm -rf manifests; mkdir manifests; echo "$MANIFEST" >manifests/changed.yaml; ` + validate
 		if tc.refusal == "" {
 			require.Contains(t, user.with("MANIFEST="+changed).run(t, script), "Valid: 1,")

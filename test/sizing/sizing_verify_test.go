@@ -115,8 +115,6 @@ func (s *site) newFleet() *fleet {
 		Table: settings.Table(f.Table), Topic: f.Name, Mapping: settings.Mapping{Preset: settings.PresetQueue}, Delivery: settings.ExactlyOnce,
 		Database: f.Config().Database, Kafka: settings.Kafka{BootstrapServers: s.broker.Addresses()},
 	}
-	// Render writes version 1 of the settings, so these two defaults of version 2 are spelled out.
-	config.Destination.Protect, config.Kafka.Compression = new(true), settings.CompressionNone
 	text, err := settings.Render(config)
 	require.NoError(s.t, err)
 	f.settingsFile = filepath.Join(s.dir, f.Name+".yaml")

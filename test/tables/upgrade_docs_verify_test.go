@@ -29,7 +29,7 @@ const eventsBeforeUpgrade, eventsAfterUpgrade = 3000, 3010
 func (s site) stopWhilePublishing() (waiting int) {
 	t := s.t
 	s.commit(5, eventsBeforeUpgrade)
-	s.run(`printf 'version: 1\ntable: {schema: public, name: outbox}\nmapping: {preset: Queue}\nordering: {mode: Key}\nmaxEventsPerSecond: 50\n' > relay.yaml`)
+	s.run(`printf 'version: 2\ndestination: {protect: false}\ntable: {schema: public, name: outbox}\nmapping: {preset: Queue}\nordering: {mode: Key}\nmaxEventsPerSecond: 50\n' > relay.yaml`)
 	relay := exec.CommandContext(t.Context(), "bash", "-c", "exec "+relayOnce+" --config relay.yaml")
 	relay.Dir, relay.Env = s.dir, []string{"PATH=" + binDir, "DATABASE_URL=" + s.url, "BROKERS=" + s.brokers[0]}
 	require.NoError(t, relay.Start())

@@ -20,7 +20,7 @@ func testWakeTrigger(u *user) {
 		return database.Query[bool](t, u.db, "SELECT EXISTS (SELECT FROM pg_trigger WHERE tgname = 'relayfleet_wake')")
 	}
 	configure := func(lines string) {
-		u.run(`printf 'version: 1\ntable: {schema: public, name: outbox}\ntopic: orders\n%s\n' "$1" > relay.yaml`, lines)
+		u.run(`printf 'version: 2\ndestination: {protect: false}\ntable: {schema: public, name: outbox}\ntopic: orders\n%s\n' "$1" > relay.yaml`, lines)
 	}
 
 	for _, preset := range []string{"Queue", "Relayfleet"} {

@@ -9,13 +9,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // Size is the part of a spec that sets the number of relays.
 type Size struct {
-	Suspend bool             `json:"suspend"`
-	Scaling v1alpha1.Scaling `json:"scaling"`
+	Suspend bool            `json:"suspend"`
+	Scaling v1beta1.Scaling `json:"scaling"`
 }
 
 // SetSuspended suspends or resumes a fleet.
@@ -26,13 +26,13 @@ func (c *Cluster) SetSuspended(ctx context.Context, key client.ObjectKey, suspen
 
 // SetReplicas switches a fleet to scaling mode Manual, with that number of relays.
 func (c *Cluster) SetReplicas(ctx context.Context, key client.ObjectKey, replicas int32) (Size, error) {
-	return c.resize(ctx, key, map[string]any{"replicas": replicas, "scaling": map[string]any{"mode": v1alpha1.ScalingManual}})
+	return c.resize(ctx, key, map[string]any{"replicas": replicas, "scaling": map[string]any{"mode": v1beta1.ScalingManual}})
 }
 
 // SetBounds switches a fleet to scaling mode Auto, and sets the bounds that are not nil. It removes
 // spec.replicas, which that mode ignores.
 func (c *Cluster) SetBounds(ctx context.Context, key client.ObjectKey, minimum, maximum *int32) (Size, error) {
-	scaling := map[string]any{"mode": v1alpha1.ScalingAuto}
+	scaling := map[string]any{"mode": v1beta1.ScalingAuto}
 	if minimum != nil {
 		scaling["minReplicas"] = minimum
 	}
@@ -50,7 +50,7 @@ func (c *Cluster) resize(ctx context.Context, key client.ObjectKey, spec map[str
 		return Size{}, err
 	}
 	relay := &unstructured.Unstructured{}
-	relay.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("OutboxRelay"))
+	relay.SetGroupVersionKind(v1beta1.GroupVersion.WithKind("OutboxRelay"))
 	relay.SetNamespace(key.Namespace)
 	relay.SetName(key.Name)
 	var options []client.PatchOption

@@ -12,13 +12,11 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/decoding"
 )
@@ -79,15 +77,13 @@ func New(config *rest.Config) (c *Cluster, err error) {
 		return timeoutTransport{clockTransport{next, &c.clock}, answerTimeout}
 	})
 	scheme, mapper := runtime.NewScheme(), meta.NewDefaultRESTMapper(nil)
-	if err := v1alpha1.AddToScheme(scheme); err != nil {
+	if err := v1beta1.AddToScheme(scheme); err != nil {
 		return nil, err
 	}
 	for kind, resource := range map[string]string{"OutboxRelay": "outboxrelays", "OutboxReplay": "outboxreplays"} {
-		// Only the check command needs v1beta1, for the user's manifests.
-		for _, version := range []schema.GroupVersion{v1alpha1.GroupVersion, v1beta1.SchemeGroupVersion} {
-			plural, singular := version.WithResource(resource), version.WithResource(resource[:len(resource)-1])
-			mapper.AddSpecific(version.WithKind(kind), plural, singular, meta.RESTScopeNamespace)
-		}
+		version := v1beta1.GroupVersion
+		plural, singular := version.WithResource(resource), version.WithResource(resource[:len(resource)-1])
+		mapper.AddSpecific(version.WithKind(kind), plural, singular, meta.RESTScopeNamespace)
 	}
 	tolerant := rest.CopyConfig(c.Config)
 	tolerant.Wrap(decoding.Transport)

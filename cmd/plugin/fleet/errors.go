@@ -9,7 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // explainedError is an error reworded for users. It wraps its cause, so that checks such as
@@ -54,6 +54,6 @@ func isKindMissing(err error) bool {
 	if !ok || !apierrors.IsNotFound(err) || status.ErrStatus.Details == nil {
 		return false
 	}
-	return status.ErrStatus.Details.Group == v1alpha1.GroupVersion.Group &&
+	return status.ErrStatus.Details.Group == v1beta1.GroupVersion.Group &&
 		apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse)
 }

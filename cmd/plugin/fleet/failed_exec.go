@@ -20,7 +20,7 @@ import (
 	"k8s.io/streaming/pkg/httpstream"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -40,7 +40,7 @@ var (
 )
 
 // PodSelector selects the relays of a fleet.
-func PodSelector(relay *v1alpha1.OutboxRelay) labels.Selector {
+func PodSelector(relay *v1beta1.OutboxRelay) labels.Selector {
 	return resources.Selector(relay).AsSelector()
 }
 

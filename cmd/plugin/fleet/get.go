@@ -11,13 +11,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // Get reads one fleet. If the stored object cannot be decoded, the result has no spec, and
 // Summarize says why.
-func (c *Cluster) Get(ctx context.Context, key client.ObjectKey) (*v1alpha1.OutboxRelay, error) {
-	relay := &v1alpha1.OutboxRelay{}
+func (c *Cluster) Get(ctx context.Context, key client.ObjectKey) (*v1beta1.OutboxRelay, error) {
+	relay := &v1beta1.OutboxRelay{}
 	err := c.Client.Get(ctx, key, relay)
 	if err == nil {
 		return relay, nil
@@ -33,8 +33,8 @@ func (c *Cluster) Get(ctx context.Context, key client.ObjectKey) (*v1alpha1.Outb
 	return nil, c.explainFleet(ctx, key, err)
 }
 
-func (c *Cluster) named(ctx context.Context, namespace, name string) ([]v1alpha1.OutboxRelay, error) {
-	var list v1alpha1.OutboxRelayList
+func (c *Cluster) named(ctx context.Context, namespace, name string) ([]v1beta1.OutboxRelay, error) {
+	var list v1beta1.OutboxRelayList
 	err := c.Client.List(ctx, &list, client.InNamespace(namespace), client.MatchingFields{metav1.ObjectNameField: name})
 	return list.Items, err
 }

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // gitOpsTool is a controller that applies a fleet's manifest again and again.
@@ -33,7 +33,7 @@ func fluxPause(kind, group string) func(map[string]string) string {
 
 // UndoWarning returns a warning that Flux or Argo CD may revert a change to these spec fields. It
 // is empty for a fleet that no GitOps tool applies.
-func UndoWarning(relay *v1alpha1.OutboxRelay, fields ...string) string {
+func UndoWarning(relay *v1beta1.OutboxRelay, fields ...string) string {
 	for _, tool := range gitOpsTools {
 		i := slices.IndexFunc(relay.ManagedFields, func(e metav1.ManagedFieldsEntry) bool {
 			return e.Manager == tool.fieldManager && e.Subresource == ""
@@ -57,7 +57,7 @@ func UndoWarning(relay *v1alpha1.OutboxRelay, fields ...string) string {
 
 // manifestSets reports whether the applied manifest sets a spec field, according to managedFields
 // (server-side apply) or the last-applied annotation (client-side apply).
-func manifestSets(relay *v1alpha1.OutboxRelay, entry metav1.ManagedFieldsEntry, field string) bool {
+func manifestSets(relay *v1beta1.OutboxRelay, entry metav1.ManagedFieldsEntry, field string) bool {
 	var owned struct {
 		Spec map[string]any `json:"f:spec"`
 	}

@@ -6,7 +6,7 @@ import (
 	"net"
 	"strconv"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // Identity names a fleet's table, database and topic, for display.
@@ -18,7 +18,7 @@ type Identity struct {
 	Version string `json:"version,omitempty"`
 }
 
-func identityOf(relay *v1alpha1.OutboxRelay) Identity {
+func identityOf(relay *v1beta1.OutboxRelay) Identity {
 	spec := &relay.Spec
 	if spec.Table == "" && spec.TableRef == nil { // The stored resource cannot be decoded.
 		return Identity{}

@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // Scope is the set of namespaces in which the plugin looks for fleets.
@@ -53,7 +53,7 @@ func (c *Cluster) VersionNotes(ctx context.Context) []string {
 }
 
 func (c *Cluster) tryList(ctx context.Context, namespace string) error {
-	return c.Client.List(ctx, &v1alpha1.OutboxRelayList{}, client.InNamespace(namespace), client.Limit(1))
+	return c.Client.List(ctx, &v1beta1.OutboxRelayList{}, client.InNamespace(namespace), client.Limit(1))
 }
 
 var errNoVisibleNamespace = errors.New("you may not list fleets in the whole cluster, nor in any namespace that you can see: " +
@@ -97,17 +97,17 @@ const newestSchemaField = `"blockedBy":{`
 // hasOlderCRDs reports whether the cluster's CRDs lack newestSchemaField, or false if that is
 // unknown. It reads the OpenAPI document, because most users may not read CRDs.
 func (c *Cluster) hasOlderCRDs(ctx context.Context) bool {
-	document, err := c.Kubernetes.Discovery().RESTClient().Get().AbsPath("/openapi/v3/apis", v1alpha1.GroupVersion.String()).
+	document, err := c.Kubernetes.Discovery().RESTClient().Get().AbsPath("/openapi/v3/apis", v1beta1.GroupVersion.String()).
 		SetHeader("Accept", "application/json").DoRaw(ctx)
 	hasSchema := err == nil && strings.Contains(string(document), `"observedGeneration"`)
 	return hasSchema && !strings.Contains(string(document), newestSchemaField)
 }
 
 // List reads the fleets of a scope that match the Selector.
-func (c *Cluster) List(ctx context.Context, scope Scope) ([]v1alpha1.OutboxRelay, error) {
-	var all []v1alpha1.OutboxRelay
+func (c *Cluster) List(ctx context.Context, scope Scope) ([]v1beta1.OutboxRelay, error) {
+	var all []v1beta1.OutboxRelay
 	for _, namespace := range scope.Namespaces {
-		var list v1alpha1.OutboxRelayList
+		var list v1beta1.OutboxRelayList
 		err := c.Client.List(ctx, &list, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: c.Selector})
 		if err != nil {
 			return nil, c.Explain(err)

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/utils/ptr"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -19,7 +19,7 @@ import (
 )
 
 // nextStep tells the user what to do about a problem, with a command where one helps.
-func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
+func nextStep(relay *v1beta1.OutboxRelay, c conditions.Problem) string {
 	switch c.Reason {
 	case conditions.ReasonRelaysRunning:
 		return ""
@@ -40,7 +40,7 @@ func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 	case conditions.ReasonBacklogOverTarget, conditions.ReasonTooManyRows:
 		return catchUpStep(relay)
 	case string(problem.DatabaseFailed): // Statements may time out because an index is missing.
-		if hasReason(relay, v1alpha1.ConditionSchemaValid, conditions.ReasonIndexesMissing) {
+		if hasReason(relay, v1beta1.ConditionSchemaValid, conditions.ReasonIndexesMissing) {
 			return indexStep(relay)
 		}
 	case conditions.ReasonTableNotSampled, problem.Unknown.Reason:
@@ -59,12 +59,12 @@ func nextStep(relay *v1alpha1.OutboxRelay, c conditions.Problem) string {
 	return action
 }
 
-func hasReason(relay *v1alpha1.OutboxRelay, condition, reason string) bool {
+func hasReason(relay *v1beta1.OutboxRelay, condition, reason string) bool {
 	c := meta.FindStatusCondition(relay.Status.Conditions, condition)
 	return c != nil && c.Reason == reason
 }
 
-func indexStep(relay *v1alpha1.OutboxRelay) string {
+func indexStep(relay *v1beta1.OutboxRelay) string {
 	step := "First build the missing indexes. This prints the fix: " + cmp.Or(schemaCommand(relay), "`relayfleet schema check`") + "."
 	if relay.Spec.Provision.Table != nil {
 		step += " " + conditions.RebuildIndexAction
@@ -72,17 +72,17 @@ func indexStep(relay *v1alpha1.OutboxRelay) string {
 	return step
 }
 
-func topicStep(relay *v1alpha1.OutboxRelay) string {
+func topicStep(relay *v1beta1.OutboxRelay) string {
 	step := fmt.Sprintf("Create, allow or repair the topic. "+
 		"If the topic's name is a mistake, set spec.topicFrom, or correct the application and mark the waiting events as FAILED with %s. "+
 		"You can then list and discard these events.", command("failed mark", relay, " --for-topic TOPIC --reason TEXT"))
-	if hasReason(relay, v1alpha1.ConditionFailedEvents, conditions.ReasonNotRecorded) {
+	if hasReason(relay, v1beta1.ConditionFailedEvents, conditions.ReasonNotRecorded) {
 		step += " This table has no FAILED status, so set mapping.statuses.failed first."
 	}
 	return step
 }
 
-func operatorStep(relay *v1alpha1.OutboxRelay) string {
+func operatorStep(relay *v1beta1.OutboxRelay) string {
 	const check = "If it lasts, check that the operator runs and serves this namespace."
 	if relay.Spec.Suspend && !isStopReported(relay) {
 		return check + " " + stopByHand(relay.Namespace, relay.Name)
@@ -93,7 +93,7 @@ func operatorStep(relay *v1alpha1.OutboxRelay) string {
 // commandFor returns a sentence with a command that helps to diagnose or fix a problem, or "". The
 // command depends on the reason and on the condition that reports it, such as SchemaValid. Ready
 // and Stalled are ignored, because they only repeat the reasons of other conditions.
-func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
+func commandFor(relay *v1beta1.OutboxRelay, reason string) string {
 	foundBy := func(condition string) bool { return hasReason(relay, condition, reason) }
 	offersSuggestion := func(condition string) bool {
 		return foundBy(condition) && remedies.OffersSuggestion(meta.FindStatusCondition(relay.Status.Conditions, condition).Message)
@@ -106,9 +106,9 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 		return ""
 	case reason == conditions.ReasonPodPending:
 		return "Use `kubectl describe pods" + in + " -l job-name=" + resources.ProvisionName(relay) + "`."
-	case offersSuggestion(v1alpha1.ConditionProvisioned):
+	case offersSuggestion(v1beta1.ConditionProvisioned):
 		return printsFields + jobLog
-	case foundBy(v1alpha1.ConditionProvisioned):
+	case foundBy(v1beta1.ConditionProvisioned):
 		return "The log is in " + jobLog
 	case reason == string(problem.TopicMissing) && relay.Spec.EffectiveTopic() != "":
 		servers := strings.Join(relay.Spec.Kafka.BootstrapServers, ",")
@@ -118,12 +118,12 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 		return "`kubectl describe secrets" + in + "` lists the Secrets and their keys."
 	case reason == conditions.ReasonRelaysNotReady, reason == conditions.ReasonRolloutStuck, reason == conditions.ReasonRolloutInProgress:
 		return "Use `kubectl describe pods" + in + " -l " + PodSelector(relay).String() + "`."
-	case offersSuggestion(v1alpha1.ConditionSchemaValid) && schemaCommand(relay) != "":
+	case offersSuggestion(v1beta1.ConditionSchemaValid) && schemaCommand(relay) != "":
 		return printsFields + schemaCommand(relay) + "."
-	case foundBy(v1alpha1.ConditionSchemaValid) && schemaCommand(relay) != "":
+	case foundBy(v1beta1.ConditionSchemaValid) && schemaCommand(relay) != "":
 		return "This prints the fix: " + schemaCommand(relay) + "."
-	case foundBy(v1alpha1.ConditionSchemaValid), foundBy(v1alpha1.ConditionDatabaseReachable), foundBy(v1alpha1.ConditionBrokerReachable),
-		foundBy(v1alpha1.ConditionSchemaRegistryReachable), foundBy(v1alpha1.ConditionPublishing), foundBy(v1alpha1.ConditionSpansExported):
+	case foundBy(v1beta1.ConditionSchemaValid), foundBy(v1beta1.ConditionDatabaseReachable), foundBy(v1beta1.ConditionBrokerReachable),
+		foundBy(v1beta1.ConditionSchemaRegistryReachable), foundBy(v1beta1.ConditionPublishing), foundBy(v1beta1.ConditionSpansExported):
 		return "The relays' errors are in " + command("logs", relay, "") + "."
 	default:
 		return ""
@@ -132,43 +132,43 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 
 // schemaCommand returns the command in the message of SchemaValid, or "". The operator has chosen a
 // pod with the current configuration for it.
-func schemaCommand(relay *v1alpha1.OutboxRelay) string {
-	return resources.FindExecCommand(meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionSchemaValid).Message)
+func schemaCommand(relay *v1beta1.OutboxRelay) string {
+	return resources.FindExecCommand(meta.FindStatusCondition(relay.Status.Conditions, v1beta1.ConditionSchemaValid).Message)
 }
 
-func desiredRelays(relay *v1alpha1.OutboxRelay) *int32 {
-	return ptr.Deref(relay.Status.Scaling, v1alpha1.ScalingStatus{}).DesiredReplicas
+func desiredRelays(relay *v1beta1.OutboxRelay) *int32 {
+	return ptr.Deref(relay.Status.Scaling, v1beta1.ScalingStatus{}).DesiredReplicas
 }
 
-func catchUpStep(relay *v1alpha1.OutboxRelay) string {
-	if meta.IsStatusConditionFalse(relay.Status.Conditions, v1alpha1.ConditionPublishing) {
-		return "First fix the problem in the condition " + v1alpha1.ConditionPublishing + "."
+func catchUpStep(relay *v1beta1.OutboxRelay) string {
+	if meta.IsStatusConditionFalse(relay.Status.Conditions, v1beta1.ConditionPublishing) {
+		return "First fix the problem in the condition " + v1beta1.ConditionPublishing + "."
 	}
 	limit := ""
 	if status := relay.Status.Scaling; status != nil {
 		limit = status.LimitedBy
 	}
 	switch {
-	case hasReason(relay, v1alpha1.ConditionSchemaValid, conditions.ReasonIndexesMissing):
+	case hasReason(relay, v1beta1.ConditionSchemaValid, conditions.ReasonIndexesMissing):
 		return indexStep(relay)
 	case relay.Spec.OrdersTable():
 		return "More relays would not help, because " + scaling.OneRelayWorks + ". Raise batchSize, or use mode Key."
-	case hasReason(relay, v1alpha1.ConditionAvailable, conditions.ReasonRelaysMissing):
+	case hasReason(relay, v1beta1.ConditionAvailable, conditions.ReasonRelaysMissing):
 		return "First make room for the missing relays, because " +
-			meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionAvailable).Message + "."
-	case relay.Spec.Scaling.Mode == v1alpha1.ScalingManual:
+			meta.FindStatusCondition(relay.Status.Conditions, v1beta1.ConditionAvailable).Message + "."
+	case relay.Spec.Scaling.Mode == v1beta1.ScalingManual:
 		return "A fleet in mode Manual does not grow by itself. Add relays with " + command("scale", relay, " --replicas N") + "."
 	case limit == string(scaling.LimitMax):
 		return "More relays would help. Allow them with " + command("scale", relay, " --max N") + "."
 	case limit != "" && limit != string(scaling.LimitMin):
 		return fmt.Sprintf("The limit %s keeps the fleet from growing. %s",
-			limit, plainText(conditions.Action(v1alpha1.ConditionScalingLimited, limit)))
+			limit, plainText(conditions.Action(v1beta1.ConditionScalingLimited, limit)))
 	default:
 		return "Wait if the fleet is growing. Otherwise look for a slow database or broker with " + command("logs", relay, "") + "."
 	}
 }
 
-func command(verb string, relay *v1alpha1.OutboxRelay, flags string) string {
+func command(verb string, relay *v1beta1.OutboxRelay, flags string) string {
 	return fmt.Sprintf("`kubectl relayfleet %s %s -n %s%s`", verb, relay.Name, relay.Namespace, flags)
 }
 

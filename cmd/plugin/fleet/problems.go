@@ -6,7 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/decoding"
 )
@@ -57,7 +57,7 @@ type Problem struct {
 	Since     metav1.Time `json:"since,omitzero"`
 }
 
-func withAdvice(relay *v1alpha1.OutboxRelay, p conditions.Problem) Problem {
+func withAdvice(relay *v1beta1.OutboxRelay, p conditions.Problem) Problem {
 	return Problem{
 		State:     p.State,
 		Condition: p.Type,
@@ -70,7 +70,7 @@ func withAdvice(relay *v1alpha1.OutboxRelay, p conditions.Problem) Problem {
 
 // problemsOf lists a fleet's problems, the worst first. A cause that shows in several conditions is
 // listed once.
-func problemsOf(relay *v1alpha1.OutboxRelay, now time.Time) []conditions.Problem {
+func problemsOf(relay *v1beta1.OutboxRelay, now time.Time) []conditions.Problem {
 	if problem := decoding.Problem(relay); problem != "" {
 		return []conditions.Problem{
 			conditions.NewProblem(Stalled, conditions.ReasonUndecodable, "the stored resource cannot be read: "+problem),
@@ -90,7 +90,7 @@ const reasonNoStatus, reasonStatusOutdated = "NoStatus", "StatusOutdated"
 
 // operatorProblems returns a problem if the status is missing, outdated or behind the spec, so that
 // such a fleet does not look healthy.
-func operatorProblems(relay *v1alpha1.OutboxRelay, now time.Time) []conditions.Problem {
+func operatorProblems(relay *v1beta1.OutboxRelay, now time.Time) []conditions.Problem {
 	status := relay.Status
 	switch {
 	case len(status.Conditions) == 0:

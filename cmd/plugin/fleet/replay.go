@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
@@ -24,14 +24,14 @@ import (
 // Repair describes an OutboxReplay to create. Put the end of the time range in
 // Selection.FailedBefore, never in Selection.Until.
 type Repair struct {
-	Selection                      v1alpha1.ReplaySelection
+	Selection                      v1beta1.ReplaySelection
 	Reason                         string
 	Discard, Republish, MarkFailed bool
 }
 
 // endingAt returns s with the end of its time range set. It uses the newer field until only where
 // the CRD requires it, so that other selections work with an older operator too.
-func endingAt(s v1alpha1.ReplaySelection, end metav1.Time) v1alpha1.ReplaySelection {
+func endingAt(s v1beta1.ReplaySelection, end metav1.Time) v1beta1.ReplaySelection {
 	s.FailedBefore = end
 	if len(s.Topics) > 0 || !s.Since.IsZero() {
 		s.FailedBefore, s.Until = metav1.Time{}, end
@@ -42,7 +42,7 @@ func endingAt(s v1alpha1.ReplaySelection, end metav1.Time) v1alpha1.ReplaySelect
 // StartDryRun creates an OutboxReplay that only counts the selected events. It records the user's
 // Kubernetes user name as the requester. If Selection.FailedBefore is not set, the time range ends
 // now.
-func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair Repair) (*v1alpha1.OutboxReplay, error) {
+func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair Repair) (*v1beta1.OutboxReplay, error) {
 	relay, err := c.Get(ctx, key)
 	if err != nil {
 		return nil, err
@@ -53,13 +53,13 @@ func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair 
 		return nil, c.Explain(fmt.Errorf("ask for your user name: %w", err))
 	}
 	const maxPrefix = 44 // A name has at most 50 characters, and the API server adds five.
-	replay := &v1alpha1.OutboxReplay{
+	replay := &v1beta1.OutboxReplay{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace:    key.Namespace,
 			GenerateName: strings.TrimRight(key.Name[:min(len(key.Name), maxPrefix)], "-") + "-",
 		},
-		Spec: v1alpha1.OutboxReplaySpec{
-			Relay: v1alpha1.ObjectReference{Name: key.Name}, Selection: repair.Selection, Reason: repair.Reason, Discard: repair.Discard,
+		Spec: v1beta1.OutboxReplaySpec{
+			Relay: v1beta1.ObjectReference{Name: key.Name}, Selection: repair.Selection, Reason: repair.Reason, Discard: repair.Discard,
 			Republish: repair.Republish, MarkFailed: repair.MarkFailed, RequestedBy: self.Status.UserInfo.Username,
 		},
 	}
@@ -79,27 +79,27 @@ func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair 
 // nextSecond returns the API server's time, which is closer to the database's than a laptop's is.
 // It reads the time from a dry-run create, and rounds it up to include the events of the current
 // second. A time in the future is safe, because the replay waits until it has passed.
-func (c *Cluster) nextSecond(ctx context.Context, probe *v1alpha1.OutboxReplay) (metav1.Time, error) {
-	probe.Spec.Selection, probe.Spec.MarkFailed = v1alpha1.ReplaySelection{FailedBefore: metav1.Now()}, false
+func (c *Cluster) nextSecond(ctx context.Context, probe *v1beta1.OutboxReplay) (metav1.Time, error) {
+	probe.Spec.Selection, probe.Spec.MarkFailed = v1beta1.ReplaySelection{FailedBefore: metav1.Now()}, false
 	err := c.Client.Create(ctx, probe, client.DryRunAll)
 	return metav1.NewTime(probe.CreationTimestamp.Add(time.Second)), c.Explain(err)
 }
 
 // DeleteReplay deletes an OutboxReplay, if it still exists.
 func (c *Cluster) DeleteReplay(ctx context.Context, key client.ObjectKey) error {
-	replay := &v1alpha1.OutboxReplay{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	replay := &v1beta1.OutboxReplay{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
 	return c.Explain(client.IgnoreNotFound(c.Client.Delete(ctx, replay)))
 }
 
 // countedIn is the annotation in which a dry run stores its fleet's tableIdentity. Execute uses it
 // to detect that the table has changed since.
-var countedIn = v1alpha1.GroupVersion.Group + "/counted-in"
+var countedIn = v1beta1.GroupVersion.Group + "/counted-in"
 
 // ErrFleetChanged means that a replay could select other events than its dry run has counted.
 var ErrFleetChanged = errors.New("the fleet was recreated, or its database, table or mapping has changed since the dry run: " +
 	"start a new dry run")
 
-func tableIdentity(relay *v1alpha1.OutboxRelay) string {
+func tableIdentity(relay *v1beta1.OutboxRelay) string {
 	identity := []any{relay.UID, relay.Spec.Database, relay.Spec.EffectiveTable(), relay.Spec.Mapping}
 	fields, _ := json.Marshal(identity) //nolint:errchkjson // They came from JSON.
 	return fmt.Sprintf("%.8x", sha256.Sum256(fields))
@@ -108,7 +108,7 @@ func tableIdentity(relay *v1alpha1.OutboxRelay) string {
 // Execute sets spec.execute on an OutboxReplay that StartDryRun has created, so that the counted
 // events are really changed.
 func (c *Cluster) Execute(ctx context.Context, key client.ObjectKey) error {
-	replay := &v1alpha1.OutboxReplay{}
+	replay := &v1beta1.OutboxReplay{}
 	if err := c.Client.Get(ctx, key, replay); err != nil {
 		return c.Explain(err)
 	}
@@ -163,7 +163,7 @@ type ReplaySummary struct {
 }
 
 // SummarizeReplay reads a replay's status.
-func SummarizeReplay(replay *v1alpha1.OutboxReplay) ReplaySummary {
+func SummarizeReplay(replay *v1beta1.OutboxReplay) ReplaySummary {
 	spec, status := replay.Spec, replay.Status
 	s := ReplaySummary{
 		Name:         replay.Name,
@@ -187,13 +187,13 @@ func SummarizeReplay(replay *v1alpha1.OutboxReplay) ReplaySummary {
 		Reason:       "Waiting",
 		Message:      "waiting for the operator",
 	}
-	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
+	ready := meta.FindStatusCondition(status.Conditions, v1beta1.ConditionReady)
 	// Ignore a status that describes an earlier spec. Check both generations, because while the
 	// operator retries a failed API call, it updates only the one in the condition.
 	if ready == nil || max(status.ObservedGeneration, ready.ObservedGeneration) < replay.Generation {
 		return s
 	}
-	s.Done, s.Stalled = ready.Status == metav1.ConditionTrue, meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
+	s.Done, s.Stalled = ready.Status == metav1.ConditionTrue, meta.IsStatusConditionTrue(status.Conditions, v1beta1.ConditionStalled)
 	s.Reason, s.Message = ready.Reason, ready.Message
 	if s.Stalled {
 		s.Next = plainText(conditions.ReplayAction(ready.Reason))

@@ -8,7 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 )
 
@@ -63,7 +63,7 @@ type Summary struct {
 }
 
 // Summarize reads a fleet's status.
-func Summarize(relay *v1alpha1.OutboxRelay, now time.Time) Summary {
+func Summarize(relay *v1beta1.OutboxRelay, now time.Time) Summary {
 	s := Summary{
 		Namespace:     relay.Namespace,
 		Name:          relay.Name,

@@ -15,7 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/decoding"
 )
@@ -54,7 +54,7 @@ func (c *Cluster) AwaitStop(ctx context.Context, key client.ObjectKey, timeout t
 
 // stopProgress is how far a suspension has got.
 type stopProgress struct {
-	relay                     *v1alpha1.OutboxRelay
+	relay                     *v1beta1.OutboxRelay
 	isScaledDown, arePodsGone bool
 }
 
@@ -85,8 +85,8 @@ func (c *Cluster) readStop(ctx context.Context, key client.ObjectKey) (stopProgr
 }
 
 // isStopReported is true if the operator has seen the suspension, and counts no relay.
-func isStopReported(relay *v1alpha1.OutboxRelay) bool {
-	available := meta.FindStatusCondition(relay.Status.Conditions, v1alpha1.ConditionAvailable)
+func isStopReported(relay *v1beta1.OutboxRelay) bool {
+	available := meta.FindStatusCondition(relay.Status.Conditions, v1beta1.ConditionAvailable)
 	isStatusCurrent := relay.Status.ObservedGeneration >= relay.Generation
 	isSuspended := available != nil && available.Reason == conditions.ReasonSuspended
 	return isStatusCurrent && isSuspended && ptr.Deref(relay.Status.Replicas, 0) == 0
@@ -130,5 +130,5 @@ func stopByHand(namespace, name string) string {
 
 // relaysOf returns the flags with which kubectl selects a fleet's Deployment and pods.
 func relaysOf(namespace, name string) string {
-	return " -n " + namespace + " -l " + PodSelector(&v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: name}}).String()
+	return " -n " + namespace + " -l " + PodSelector(&v1beta1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: name}}).String()
 }

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // Snapshot has all watched objects of a namespace, or else the error that has interrupted the
@@ -32,19 +32,19 @@ func IsPermanent(err error) bool {
 
 // WatchFleets sends a snapshot after every change, until ctx ends. An empty name means all fleets
 // that match the Selector.
-func (c *Cluster) WatchFleets(ctx context.Context, namespaces []string, name string) <-chan Snapshot[*v1alpha1.OutboxRelay] {
-	snapshots := make(chan Snapshot[*v1alpha1.OutboxRelay])
+func (c *Cluster) WatchFleets(ctx context.Context, namespaces []string, name string) <-chan Snapshot[*v1beta1.OutboxRelay] {
+	snapshots := make(chan Snapshot[*v1beta1.OutboxRelay])
 	for _, namespace := range namespaces {
 		key := client.ObjectKey{Namespace: namespace, Name: name}
-		go watcher[*v1alpha1.OutboxRelay]{c, &v1alpha1.OutboxRelayList{}, key, c.Selector, snapshots}.run(ctx)
+		go watcher[*v1beta1.OutboxRelay]{c, &v1beta1.OutboxRelayList{}, key, c.Selector, snapshots}.run(ctx)
 	}
 	return snapshots
 }
 
 // WatchReplay sends a snapshot after every change of one replay, until ctx ends.
-func (c *Cluster) WatchReplay(ctx context.Context, key client.ObjectKey) <-chan Snapshot[*v1alpha1.OutboxReplay] {
-	snapshots := make(chan Snapshot[*v1alpha1.OutboxReplay])
-	go watcher[*v1alpha1.OutboxReplay]{c, &v1alpha1.OutboxReplayList{}, key, labels.Everything(), snapshots}.run(ctx)
+func (c *Cluster) WatchReplay(ctx context.Context, key client.ObjectKey) <-chan Snapshot[*v1beta1.OutboxReplay] {
+	snapshots := make(chan Snapshot[*v1beta1.OutboxReplay])
+	go watcher[*v1beta1.OutboxReplay]{c, &v1beta1.OutboxReplayList{}, key, labels.Everything(), snapshots}.run(ctx)
 	return snapshots
 }
 

@@ -12,7 +12,7 @@ import (
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -96,7 +96,7 @@ func resume(ctx context.Context, r request) (any, error) {
 
 func startDryRun(ctx context.Context, r request) (any, error) {
 	repair := fleet.Repair{
-		Selection: v1alpha1.ReplaySelection{ErrorPattern: r.body.Pattern},
+		Selection: v1beta1.ReplaySelection{ErrorPattern: r.body.Pattern},
 		Reason:    r.body.Reason,
 		Discard:   r.body.Discard,
 	}
@@ -118,7 +118,7 @@ var errExecuted = errors.New("this replay is no longer a dry run, so it is kept"
 
 func deleteDryRun(ctx context.Context, r request) (any, error) {
 	return struct{}{}, client.IgnoreNotFound(retry.RetryOnConflict(retry.DefaultRetry, func() error {
-		replay := &v1alpha1.OutboxReplay{}
+		replay := &v1beta1.OutboxReplay{}
 		if err := r.cluster.Client.Get(ctx, r.key, replay); err != nil {
 			return err
 		}

@@ -16,7 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
@@ -47,7 +47,7 @@ const (
 	background    = "getComputedStyle(document.body).backgroundColor"
 )
 
-func pageOf(relay *v1alpha1.OutboxRelay) string {
+func pageOf(relay *v1beta1.OutboxRelay) string {
 	return "/?fleet=" + relay.Namespace + "/" + relay.Name
 }
 
@@ -108,7 +108,7 @@ func testSuspendAndResume(t *testing.T, chromium browser) {
 	t.Helper()
 	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", nil)
 	isSuspended := func() bool {
-		var stored v1alpha1.OutboxRelay
+		var stored v1beta1.OutboxRelay
 		require.NoError(t, plugintest.Admin.Get(t.Context(), client.ObjectKeyFromObject(relay), &stored))
 		return stored.Spec.Suspend
 	}
@@ -147,10 +147,10 @@ const hostile = `<img id=injected src=x> it's "$(echo a)" \ &amp;`
 
 func testReplay(t *testing.T, chromium browser) {
 	t.Helper()
-	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", func(r *v1alpha1.OutboxRelay) {
+	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", func(r *v1beta1.OutboxRelay) {
 		r.Status.Backlog.Failed = new(int64(2))
-		plugintest.SetCondition(r, v1alpha1.ConditionFailedEvents, metav1.ConditionTrue, "EventsFailed", hostile)
-		r.Status.Scaling.Recent = []v1alpha1.ScaleChange{{Time: metav1.Now(), From: 1, To: 2, Reason: hostile}}
+		plugintest.SetCondition(r, v1beta1.ConditionFailedEvents, metav1.ConditionTrue, "EventsFailed", hostile)
+		r.Status.Scaling.Recent = []v1beta1.ScaleChange{{Time: metav1.Now(), From: 1, To: 2, Reason: hostile}}
 		r.Status.Backlog.Blocked, r.Status.Backlog.OldestUnsentAgeSeconds = new(int64(1500)), new(int64(600))
 	})
 	s := startSite(t, Options{})
@@ -159,7 +159,7 @@ func testReplay(t *testing.T, chromium browser) {
 	b.shows("tbody", hostile, "1,500 blocked")
 	b.has(0, "#injected")
 	b.click(fleetNames)
-	dryRun := func(button string, flags ...string) *v1alpha1.OutboxReplay {
+	dryRun := func(button string, flags ...string) *v1beta1.OutboxReplay {
 		b.click(button)
 		b.has(1, "#confirm:disabled")
 		b.typeIn("[name=reason]", hostile)
@@ -219,7 +219,7 @@ func testReplay(t *testing.T, chromium browser) {
 	b.showsCommand("kubectl", "relayfleet", "discard", "orders", "--reason", "not needed", "--id", "8", "--namespace", relay.Namespace, "--context", "production")
 	b.click("#confirm")
 	b.shows("dialog", "The dry run is counting")
-	require.True(t, slices.ContainsFunc(replaysOf(t, relay), func(r v1alpha1.OutboxReplay) bool {
+	require.True(t, slices.ContainsFunc(replaysOf(t, relay), func(r v1beta1.OutboxReplay) bool {
 		return r.Spec.Discard && slices.Equal(r.Spec.Selection.IDs, []string{"8"})
 	}))
 	b.has(0, "#injected")
@@ -227,7 +227,7 @@ func testReplay(t *testing.T, chromium browser) {
 
 func testReadOnly(t *testing.T, chromium browser) {
 	t.Helper()
-	plugintest.Fleet(t, plugintest.Namespace(t), "orders", func(r *v1alpha1.OutboxRelay) { setFailed(r, 1) })
+	plugintest.Fleet(t, plugintest.Namespace(t), "orders", func(r *v1beta1.OutboxRelay) { setFailed(r, 1) })
 	s := startSite(t, Options{BasePath: "/tools/fleets", Token: "TOKEN", ReadOnly: true})
 	s.failed.Store(new(failures(1, 1, "too large")))
 	b := chromium.open(t, s, "") // Without the last slash.
@@ -245,11 +245,11 @@ func testReadOnly(t *testing.T, chromium browser) {
 // testFewRights is a user who may only read the fleets of the context's namespace.
 func testFewRights(t *testing.T, chromium browser) {
 	t.Helper()
-	relay := plugintest.Fleet(t, metav1.NamespaceDefault, "orders", func(r *v1alpha1.OutboxRelay) { setFailed(r, 1) })
+	relay := plugintest.Fleet(t, metav1.NamespaceDefault, "orders", func(r *v1beta1.OutboxRelay) { setFailed(r, 1) })
 	name := metav1.ObjectMeta{Namespace: relay.Namespace, Name: "viewer"}
 	require.NoError(t, client.IgnoreAlreadyExists(plugintest.Admin.Create(t.Context(), &rbacv1.Role{
 		ObjectMeta: name,
-		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{v1alpha1.GroupVersion.Group}, Resources: []string{"*"}, Verbs: []string{"get", "list", "watch"}}},
+		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{v1beta1.GroupVersion.Group}, Resources: []string{"*"}, Verbs: []string{"get", "list", "watch"}}},
 	})))
 	require.NoError(t, client.IgnoreAlreadyExists(plugintest.Admin.Create(t.Context(), &rbacv1.RoleBinding{
 		ObjectMeta: name, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: name.Name}, Subjects: []rbacv1.Subject{{Kind: "User", Name: name.Name}},
@@ -307,9 +307,9 @@ func testLostConnections(t *testing.T, chromium browser) {
 
 func testManyFleets(t *testing.T, chromium browser) {
 	t.Helper()
-	namespace, fleets := plugintest.Namespace(t), make([]*v1alpha1.OutboxRelay, 1000)
+	namespace, fleets := plugintest.Namespace(t), make([]*v1beta1.OutboxRelay, 1000)
 	t.Cleanup(func() {
-		require.NoError(t, plugintest.Admin.DeleteAllOf(context.WithoutCancel(t.Context()), &v1alpha1.OutboxRelay{}, client.InNamespace(namespace)))
+		require.NoError(t, plugintest.Admin.DeleteAllOf(context.WithoutCancel(t.Context()), &v1beta1.OutboxRelay{}, client.InNamespace(namespace)))
 	})
 	var creating errgroup.Group
 	creating.SetLimit(8)
@@ -329,7 +329,7 @@ func testManyFleets(t *testing.T, chromium browser) {
 	const changed = 20
 	for _, relay := range fleets[len(fleets)-changed:] {
 		relay.Status = plugintest.HealthyFleet(namespace, relay.Name).Status
-		plugintest.SetCondition(relay, v1alpha1.ConditionReady, metav1.ConditionFalse, "RelaysNotReady", "no relay is ready yet")
+		plugintest.SetCondition(relay, v1beta1.ConditionReady, metav1.ConditionFalse, "RelaysNotReady", "no relay is ready yet")
 		require.NoError(t, plugintest.Admin.Status().Update(t.Context(), relay))
 	}
 	b.equals(textsOf("#not-ready .figure"), changed)

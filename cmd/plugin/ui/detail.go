@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -27,8 +27,8 @@ type section[T any] struct {
 func (s *Server) watchFleet(ctx context.Context, key client.ObjectKey) func(time.Time) parts {
 	var pods, replays *mirror
 	return func(now time.Time) parts {
-		relays, cluster := read[v1alpha1.OutboxRelay](s.fleets...)
-		i := slices.IndexFunc(relays, func(relay *v1alpha1.OutboxRelay) bool { return client.ObjectKeyFromObject(relay) == key })
+		relays, cluster := read[v1beta1.OutboxRelay](s.fleets...)
+		i := slices.IndexFunc(relays, func(relay *v1beta1.OutboxRelay) bool { return client.ObjectKeyFromObject(relay) == key })
 		if i < 0 {
 			return parts{"cluster": cluster}
 		}
@@ -74,7 +74,7 @@ func relaySection(m *mirror) section[relayPod] {
 
 // replaySection lists the fleet's replays, the newest first.
 func replaySection(m *mirror, fleetName string) section[fleet.ReplaySummary] {
-	replays, health := read[v1alpha1.OutboxReplay](m)
+	replays, health := read[v1beta1.OutboxReplay](m)
 	s := section[fleet.ReplaySummary]{health: health}
 	for _, replay := range replays {
 		if replay.Spec.Relay.Name == fleetName {

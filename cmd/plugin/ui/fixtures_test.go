@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
@@ -23,13 +23,13 @@ func minutesAgo(minutes int) metav1.Time {
 }
 
 // exampleFleet has had about the same rate for an hour.
-func exampleFleet(t *testing.T, namespace, name string, perSecond int64, change func(*v1alpha1.OutboxRelay)) *v1alpha1.OutboxRelay {
+func exampleFleet(t *testing.T, namespace, name string, perSecond int64, change func(*v1beta1.OutboxRelay)) *v1beta1.OutboxRelay {
 	t.Helper()
 	require.NoError(t, client.IgnoreAlreadyExists(plugintest.Admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})))
-	return plugintest.Fleet(t, namespace, name, func(r *v1alpha1.OutboxRelay) {
+	return plugintest.Fleet(t, namespace, name, func(r *v1beta1.OutboxRelay) {
 		for minutes := 61; minutes > 0; minutes -= 10 {
 			rate := int64(float64(60*perSecond) * (1 + 0.25*math.Sin(float64(int64(minutes-1)*perSecond)/7)))
-			r.Status.History = append(r.Status.History, v1alpha1.HistoryPoint{
+			r.Status.History = append(r.Status.History, v1beta1.HistoryPoint{
 				Time: minutesAgo(minutes), AgeSeconds: new(int64(2)), PublishedPerMinute: &rate, ReadyReplicas: new(int32(2)),
 			})
 		}
@@ -43,12 +43,12 @@ func exampleFleet(t *testing.T, namespace, name string, perSecond int64, change 
 // The reasons and messages of the examples are the operator's.
 const overTarget = "the backlog age has exceeded the target of 30 s; this clears when it is down to 15 s"
 
-func setFailed(r *v1alpha1.OutboxRelay, count int64) {
+func setFailed(r *v1beta1.OutboxRelay, count int64) {
 	r.Status.Backlog.Failed = &count
-	plugintest.SetCondition(r, v1alpha1.ConditionFailedEvents, metav1.ConditionTrue, "EventsFailed", "some events are FAILED: replay or discard them")
+	plugintest.SetCondition(r, v1beta1.ConditionFailedEvents, metav1.ConditionTrue, "EventsFailed", "some events are FAILED: replay or discard them")
 }
 
-func setStill(r *v1alpha1.OutboxRelay, lastPoints int, age, waiting int64) {
+func setStill(r *v1beta1.OutboxRelay, lastPoints int, age, waiting int64) {
 	r.Status.Backlog.PublishedPerMinute, r.Status.Backlog.OldestEligibleAgeSeconds, r.Status.Backlog.Eligible = new(int64(0)), &age, &waiting
 	for i := range lastPoints {
 		r.Status.History[len(r.Status.History)-1-i].PublishedPerMinute = new(int64(0))
@@ -56,7 +56,7 @@ func setStill(r *v1alpha1.OutboxRelay, lastPoints int, age, waiting int64) {
 }
 
 // setBusy is a peak of orders, for which the fleet has grown twice.
-func setBusy(r *v1alpha1.OutboxRelay) {
+func setBusy(r *v1beta1.OutboxRelay) {
 	r.Status.History = nil
 	for _, p := range [][4]int{
 		{62, 2, 410, 2},
@@ -71,19 +71,19 @@ func setBusy(r *v1alpha1.OutboxRelay) {
 		{9, 150, 1490, 4},
 		{3, 74, 1520, 4},
 	} {
-		r.Status.History = append(r.Status.History, v1alpha1.HistoryPoint{
+		r.Status.History = append(r.Status.History, v1beta1.HistoryPoint{
 			Time: minutesAgo(p[0]), AgeSeconds: new(int64(p[1])), PublishedPerMinute: new(int64(60 * p[2])), ReadyReplicas: new(int32(p[3])),
 		})
 	}
 	r.Status.Backlog.OldestEligibleAgeSeconds, r.Status.Backlog.Eligible, r.Status.ReadyReplicas = new(int64(74)), new(int64(10_000)), new(int32(4))
-	r.Status.Scaling = &v1alpha1.ScalingStatus{
+	r.Status.Scaling = &v1beta1.ScalingStatus{
 		DesiredReplicas: new(int32(4)), Reason: "CatchingUp", EstimatedDrainSeconds: new(int64(305)),
 		Message: "the backlog drains as planned; backlog age 74 s, target 30 s; 69600 events/min arrive and 91200 are published",
-		Recent: []v1alpha1.ScaleChange{
+		Recent: []v1beta1.ScaleChange{
 			{Time: minutesAgo(10), From: 3, To: 4, Reason: "BacklogOverTarget"}, {Time: minutesAgo(27), From: 2, To: 3, Reason: "BacklogOverTarget"},
 		},
 	}
-	plugintest.SetCondition(r, v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionFalse, "CatchingUp", "the backlog drains as planned, and clears at about 12:05:05 UTC")
+	plugintest.SetCondition(r, v1beta1.ConditionBacklogWithinTarget, metav1.ConditionFalse, "CatchingUp", "the backlog drains as planned, and clears at about 12:05:05 UTC")
 	r.Status.Backlog.EstimatedRows, r.Status.Version = new(int64(110_000)), "v0.0.0-dev"
 	setFailed(r, 17)
 	for i := range r.Status.Conditions {
@@ -92,34 +92,34 @@ func setBusy(r *v1alpha1.OutboxRelay) {
 }
 
 // createExamples returns the busy fleet.
-func createExamples(t *testing.T) *v1alpha1.OutboxRelay {
+func createExamples(t *testing.T) *v1beta1.OutboxRelay {
 	t.Helper()
-	exampleFleet(t, "shop", "carts", 96, func(r *v1alpha1.OutboxRelay) {
-		plugintest.SetCondition(r, v1alpha1.ConditionBrokerReachable, metav1.ConditionTrue, "TopicUnavailable",
+	exampleFleet(t, "shop", "carts", 96, func(r *v1beta1.OutboxRelay) {
+		plugintest.SetCondition(r, v1beta1.ConditionBrokerReachable, metav1.ConditionTrue, "TopicUnavailable",
 			`topic "carts.evnets" does not exist: events for such a topic wait and are retried, while events for other topics are published`)
 	})
-	exampleFleet(t, "payments", "ledger", 312, func(r *v1alpha1.OutboxRelay) { r.Status.SpareReplicas = 1 })
-	exampleFleet(t, "payments", "invoices", 24, func(r *v1alpha1.OutboxRelay) { setFailed(r, 3) })
-	exampleFleet(t, "logistics", "shipments", 58, func(r *v1alpha1.OutboxRelay) {
+	exampleFleet(t, "payments", "ledger", 312, func(r *v1beta1.OutboxRelay) { r.Status.SpareReplicas = 1 })
+	exampleFleet(t, "payments", "invoices", 24, func(r *v1beta1.OutboxRelay) { setFailed(r, 3) })
+	exampleFleet(t, "logistics", "shipments", 58, func(r *v1beta1.OutboxRelay) {
 		setStill(r, 2, 660, 10_000)
-		plugintest.SetCondition(r, v1alpha1.ConditionBrokerReachable, metav1.ConditionFalse, "BrokerUnreachable",
+		plugintest.SetCondition(r, v1beta1.ConditionBrokerReachable, metav1.ConditionFalse, "BrokerUnreachable",
 			"no connection to kafka-eu:9092: check that the broker runs, spec.kafka.bootstrapServers, its advertised addresses, and network policies")
-		plugintest.SetCondition(r, v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionFalse, "BacklogOverTarget", overTarget)
+		plugintest.SetCondition(r, v1beta1.ConditionBacklogWithinTarget, metav1.ConditionFalse, "BacklogOverTarget", overTarget)
 	})
-	exampleFleet(t, "logistics", "returns", 4, func(r *v1alpha1.OutboxRelay) {
+	exampleFleet(t, "logistics", "returns", 4, func(r *v1beta1.OutboxRelay) {
 		r.Status.Backlog, r.Status.History, r.Status.ReadyReplicas = nil, nil, new(int32(0))
-		plugintest.SetCondition(r, v1alpha1.ConditionReady, metav1.ConditionFalse, "RelaysNotReady", "no relay is ready yet")
-		plugintest.SetCondition(r, v1alpha1.ConditionBacklogKnown, metav1.ConditionUnknown, "WaitingForRelays", "no relay is running yet")
+		plugintest.SetCondition(r, v1beta1.ConditionReady, metav1.ConditionFalse, "RelaysNotReady", "no relay is ready yet")
+		plugintest.SetCondition(r, v1beta1.ConditionBacklogKnown, metav1.ConditionUnknown, "WaitingForRelays", "no relay is running yet")
 	})
-	exampleFleet(t, "shop", "newsletter", 9, func(r *v1alpha1.OutboxRelay) {
+	exampleFleet(t, "shop", "newsletter", 9, func(r *v1beta1.OutboxRelay) {
 		setStill(r, 3, 1260, 10_000)
-		plugintest.SetCondition(r, v1alpha1.ConditionBacklogKnown, metav1.ConditionUnknown, "Suspended", "no relay is running to sample the backlog")
+		plugintest.SetCondition(r, v1beta1.ConditionBacklogKnown, metav1.ConditionUnknown, "Suspended", "no relay is running to sample the backlog")
 		r.Spec.Suspend, r.Status.ReadyReplicas, r.Status.Scaling.DesiredReplicas = true, new(int32(0)), new(int32(0))
 	})
 	return exampleFleet(t, "shop", "orders", 1520, setBusy)
 }
 
-func createPod(t *testing.T, relay *v1alpha1.OutboxRelay, suffix, node string, restarts int32) {
+func createPod(t *testing.T, relay *v1beta1.OutboxRelay, suffix, node string, restarts int32) {
 	t.Helper()
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: relay.Namespace, Name: relay.Name + "-" + suffix, Labels: resources.Selector(relay)},
@@ -141,12 +141,12 @@ func failures(count, firstID int, text string) (events []fleet.FailedEvent) {
 	return events
 }
 
-func createReplay(t *testing.T, relay *v1alpha1.OutboxRelay, who, why string) {
+func createReplay(t *testing.T, relay *v1beta1.OutboxRelay, who, why string) {
 	t.Helper()
-	replay := &v1alpha1.OutboxReplay{
+	replay := &v1beta1.OutboxReplay{
 		ObjectMeta: metav1.ObjectMeta{Namespace: relay.Namespace, GenerateName: relay.Name + "-"},
-		Spec: v1alpha1.OutboxReplaySpec{
-			Relay: v1alpha1.ObjectReference{Name: relay.Name}, Selection: v1alpha1.ReplaySelection{FailedBefore: metav1.Now()},
+		Spec: v1beta1.OutboxReplaySpec{
+			Relay: v1beta1.ObjectReference{Name: relay.Name}, Selection: v1beta1.ReplaySelection{FailedBefore: metav1.Now()},
 			RequestedBy: who, Reason: why, Execute: true,
 		},
 	}
@@ -156,11 +156,11 @@ func createReplay(t *testing.T, relay *v1alpha1.OutboxRelay, who, why string) {
 }
 
 // finishReplay plays the operator, for a dry run or a replay.
-func finishReplay(t *testing.T, replay *v1alpha1.OutboxReplay, count int64) {
+func finishReplay(t *testing.T, replay *v1beta1.OutboxReplay, count int64) {
 	t.Helper()
-	replay.Status = v1alpha1.OutboxReplayStatus{
+	replay.Status = v1beta1.OutboxReplayStatus{
 		ObservedGeneration: replay.Generation, Selected: &count, Sample: []string{"4711", "4718"},
-		Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: "DryRun", LastTransitionTime: metav1.Now()}},
+		Conditions: []metav1.Condition{{Type: v1beta1.ConditionReady, Status: metav1.ConditionTrue, Reason: "DryRun", LastTransitionTime: metav1.Now()}},
 	}
 	if replay.Spec.Execute {
 		replay.Status.Replayed, replay.Status.Conditions[0].Reason = &count, "Replayed"
@@ -168,9 +168,9 @@ func finishReplay(t *testing.T, replay *v1alpha1.OutboxReplay, count int64) {
 	require.NoError(t, plugintest.Admin.Status().Update(t.Context(), replay))
 }
 
-func replaysOf(t *testing.T, relay *v1alpha1.OutboxRelay) []v1alpha1.OutboxReplay {
+func replaysOf(t *testing.T, relay *v1beta1.OutboxRelay) []v1beta1.OutboxReplay {
 	t.Helper()
-	var list v1alpha1.OutboxReplayList
+	var list v1beta1.OutboxReplayList
 	require.NoError(t, plugintest.Admin.List(t.Context(), &list, client.InNamespace(relay.Namespace)))
 	return list.Items
 }

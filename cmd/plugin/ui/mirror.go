@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -38,15 +38,15 @@ type health struct {
 }
 
 func mirrorFleets(ctx context.Context, l *login, namespace string) *mirror {
-	return startMirror(ctx, l, &v1alpha1.OutboxRelay{}, customSource(l, namespace, l.cluster().Selector, &v1alpha1.OutboxRelayList{}))
+	return startMirror(ctx, l, &v1beta1.OutboxRelay{}, customSource(l, namespace, l.cluster().Selector, &v1beta1.OutboxRelayList{}))
 }
 
 func mirrorReplays(ctx context.Context, l *login, namespace string) *mirror {
-	return startMirror(ctx, l, &v1alpha1.OutboxReplay{}, customSource(l, namespace, labels.Everything(), &v1alpha1.OutboxReplayList{}))
+	return startMirror(ctx, l, &v1beta1.OutboxReplay{}, customSource(l, namespace, labels.Everything(), &v1beta1.OutboxReplayList{}))
 }
 
 func mirrorPods(ctx context.Context, l *login, key client.ObjectKey) *mirror {
-	selector := fleet.PodSelector(&v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: key.Name}}).String()
+	selector := fleet.PodSelector(&v1beta1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: key.Name}}).String()
 	return startMirror(ctx, l, &corev1.Pod{}, source{
 		list: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 			options.LabelSelector = selector

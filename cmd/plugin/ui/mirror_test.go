@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
@@ -28,7 +28,7 @@ func TestCopyIsNotLiveWhileConnectionsAreClosedOrHang(t *testing.T) {
 			m := mirrorFleets(t.Context(), l, plugintest.Namespace(t))
 			await := func(want health, within time.Duration) {
 				t.Helper()
-				require.Eventually(t, func() bool { _, got := read[v1alpha1.OutboxRelay](m); return got == want }, within, 50*time.Millisecond)
+				require.Eventually(t, func() bool { _, got := read[v1beta1.OutboxRelay](m); return got == want }, within, 50*time.Millisecond)
 			}
 			await(health{Loaded: true}, time.Minute)
 			time.Sleep(1500 * time.Millisecond) // After a watch of under a second, client-go lists again, and that reports errors.

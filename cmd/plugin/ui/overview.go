@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -15,33 +15,33 @@ import (
 type row struct {
 	fleet.Summary
 
-	UID     types.UID               `json:"uid"`
-	History []v1alpha1.HistoryPoint `json:"history,omitempty"`
+	UID     types.UID              `json:"uid"`
+	History []v1beta1.HistoryPoint `json:"history,omitempty"`
 	// Totals says in which of the overview's counters, such as "behind", the fleet is included.
 	// There can be several, whereas State names only the worst problem.
 	Totals map[string]bool `json:"totals"`
 }
 
-func newRow(relay *v1alpha1.OutboxRelay, summary fleet.Summary) row {
+func newRow(relay *v1beta1.OutboxRelay, summary fleet.Summary) row {
 	conditions := relay.Status.Conditions
 	// False conditions are normal for a suspended fleet, so they do not count.
 	isFalse := func(names ...string) bool {
 		return !relay.Spec.Suspend && slices.ContainsFunc(names, func(t string) bool { return meta.IsStatusConditionFalse(conditions, t) })
 	}
 	return row{Summary: summary, UID: relay.UID, History: relay.Status.History, Totals: map[string]bool{
-		"not-ready": isFalse(v1alpha1.ConditionReady, v1alpha1.ConditionAvailable) ||
+		"not-ready": isFalse(v1beta1.ConditionReady, v1beta1.ConditionAvailable) ||
 			summary.State == fleet.Stalled || summary.State == fleet.NotReady,
-		"behind": isFalse(v1alpha1.ConditionBacklogWithinTarget) || summary.State == fleet.Behind,
+		"behind": isFalse(v1beta1.ConditionBacklogWithinTarget) || summary.State == fleet.Behind,
 		"failed": summary.Failed != nil && *summary.Failed > 0,
-		"outage": isFalse(v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaValid, v1alpha1.ConditionBrokerReachable,
-			v1alpha1.ConditionSchemaRegistryReachable, v1alpha1.ConditionPublishing) || summary.State == fleet.Outage,
+		"outage": isFalse(v1beta1.ConditionDatabaseReachable, v1beta1.ConditionSchemaValid, v1beta1.ConditionBrokerReachable,
+			v1beta1.ConditionSchemaRegistryReachable, v1beta1.ConditionPublishing) || summary.State == fleet.Outage,
 	}}
 }
 
 // overview returns the data of the page that lists all fleets. Each fleet is under the key
 // NAMESPACE/NAME, and "order" lists these keys, the worst fleet first.
 func (s *Server) overview(now time.Time) parts {
-	relays, cluster := read[v1alpha1.OutboxRelay](s.fleets...)
+	relays, cluster := read[v1beta1.OutboxRelay](s.fleets...)
 	all := parts{"cluster": cluster, "states": fleet.States}
 	summaries := make([]fleet.Summary, len(relays))
 	for i, relay := range relays {

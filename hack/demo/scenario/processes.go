@@ -44,8 +44,6 @@ func (p *processes) start(_ context.Context, database stack.Database) error {
 		Ordering: settings.Ordering{Mode: p.setup.ordering()},
 		Database: settings.Database{URIFile: uriFile, TLS: settings.TLS{CAFile: p.stack.Database().CAFile()}},
 		Kafka:    settings.Kafka{BootstrapServers: p.stack.Admin().Addresses},
-		// The resource of the demo on a cluster has the protection by default.
-		Destination: settings.Destination{Protect: new(true)},
 	}
 	return errors.Join(p.add(), p.add())
 }

@@ -57,7 +57,7 @@ func (s Suggestion) YAML(o Output) string {
 	var d document
 	s.writeIntroduction(&d, o)
 	table := fmt.Sprintf("{schema: %s, name: %s}", scalar(s.Table.Schema), scalar(s.Table.Name))
-	head := []Entry{{Key: "version", Value: strconv.Itoa(settings.LatestVersion)}, {Key: "table", Value: table}}
+	head := []Entry{{Key: "version", Value: strconv.Itoa(settings.Version)}, {Key: "table", Value: table}}
 	prefix := ""
 	if o.Resource {
 		prefix = "spec."

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 func secretFaults() []Fault {
@@ -161,7 +161,7 @@ func corruptSecret(ctx context.Context, s *System) (hits int, err error) {
 	}
 	err = await(ctx, "the status says that the login is refused", func(ctx context.Context) (bool, string, error) {
 		r, err := s.resource(ctx, f)
-		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionDatabaseReachable)
+		c := meta.FindStatusCondition(r.Status.Conditions, v1beta1.ConditionDatabaseReachable)
 		return c != nil && c.Reason == "DatabaseAuthenticationFailed", fmt.Sprintf("it says %+v", c), err
 	})
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
@@ -48,7 +48,7 @@ func scaleIn(ctx context.Context, s *System) (hits int, err error) {
 			return 0, err
 		}
 	}
-	if err := s.change(ctx, f, func(spec *v1alpha1.OutboxRelaySpec) { spec.Replicas = new(int32(1)) }); err != nil {
+	if err := s.change(ctx, f, func(spec *v1beta1.OutboxRelaySpec) { spec.Replicas = new(int32(1)) }); err != nil {
 		return 0, err
 	}
 	terminating, err := s.awaitPendingSIGTERM(ctx, f, len(pods)-1)
@@ -66,7 +66,7 @@ func scaleIn(ctx context.Context, s *System) (hits int, err error) {
 	if err := s.awaitGone(ctx, f, terminating); err != nil {
 		return 0, err
 	}
-	return hits, s.change(ctx, f, func(spec *v1alpha1.OutboxRelaySpec) { spec.Replicas = new(size) })
+	return hits, s.change(ctx, f, func(spec *v1beta1.OutboxRelaySpec) { spec.Replicas = new(size) })
 }
 
 // awaitPendingSIGTERM waits until count frozen relays have a pending SIGTERM.
@@ -171,7 +171,7 @@ func replace(ctx context.Context, s *System) (hits int, err error) {
 
 // replaceRelays triggers a rollout and waits until the given pods are gone.
 func (s *System) replaceRelays(ctx context.Context, f *Fleet, pods []corev1.Pod) error {
-	if err := s.change(ctx, f, func(spec *v1alpha1.OutboxRelaySpec) { spec.BatchSize++ }); err != nil {
+	if err := s.change(ctx, f, func(spec *v1beta1.OutboxRelaySpec) { spec.BatchSize++ }); err != nil {
 		return err
 	}
 	return s.awaitGone(ctx, f, pods)

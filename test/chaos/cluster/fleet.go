@@ -10,7 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -89,12 +89,12 @@ func (f *Fleet) startLoad(ctx context.Context, s *System) {
 	f.endLoad = sync.OnceValue(func() error { f.stopProducer(); stopConsumer(); return <-consumed })
 }
 
-func (s *System) resource(ctx context.Context, f *Fleet) (*v1alpha1.OutboxRelay, error) {
-	var r v1alpha1.OutboxRelay
+func (s *System) resource(ctx context.Context, f *Fleet) (*v1beta1.OutboxRelay, error) {
+	var r v1beta1.OutboxRelay
 	return &r, s.API.Get(ctx, client.ObjectKey{Namespace: namespace, Name: f.Name}, &r)
 }
 
-func (s *System) change(ctx context.Context, f *Fleet, change func(*v1alpha1.OutboxRelaySpec)) error {
+func (s *System) change(ctx context.Context, f *Fleet, change func(*v1beta1.OutboxRelaySpec)) error {
 	r, err := s.resource(ctx, f)
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (s *System) awaitRollout(ctx context.Context, f *Fleet) error {
 func (s *System) awaitOperator(ctx context.Context) error {
 	s.changes++
 	for _, f := range s.Fleets {
-		err := s.change(ctx, f, func(spec *v1alpha1.OutboxRelaySpec) { spec.Backlog.LimitRows = 1_000_000 + s.changes })
+		err := s.change(ctx, f, func(spec *v1beta1.OutboxRelaySpec) { spec.Backlog.LimitRows = 1_000_000 + s.changes })
 		if err != nil {
 			return err
 		}

@@ -1,5 +1,5 @@
 # Three relays, scaled manually.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: plain
@@ -9,6 +9,8 @@ spec:
   topic: plain
   leaseDurationSeconds: 10
   batchSize: 50
+  mapping: {preset: Relayfleet}
+  destination: {protect: false}
   ordering: {mode: None}
   retry: {maxAttempts: 3, maxAgeSeconds: 0, backoffSeconds: 1, maxBackoffSeconds: 1}   # No outage may use up an attempt.
   database:
@@ -21,7 +23,7 @@ spec:
   pod: {resources: {requests: {cpu: 50m, memory: 64Mi}}}
 ---
 # Two relays with ordering by key. Equal bounds keep the autoscaler from changing their number.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: ordered
@@ -31,6 +33,8 @@ spec:
   topic: ordered
   leaseDurationSeconds: 10
   batchSize: 50
+  mapping: {preset: Relayfleet}
+  destination: {protect: false}
   ordering: {mode: Key}
   retry: {maxAttempts: 3, maxAgeSeconds: 0, backoffSeconds: 1, maxBackoffSeconds: 1}
   database:

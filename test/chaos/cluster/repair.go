@@ -7,7 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 )
 
 // repair cleans up after an injection that failed halfway.
@@ -19,7 +19,7 @@ func (s *System) repair(ctx context.Context) error {
 	}))
 	_, err := s.Kubectl.Run(ctx, "uncordon", secondNode)
 	errs = append(errs, err, s.writeSecret(ctx, s.password), s.thaw(ctx))
-	errs = append(errs, s.change(ctx, s.Fleets[0], func(spec *v1alpha1.OutboxRelaySpec) { spec.Replicas = new(int32(3)) }))
+	errs = append(errs, s.change(ctx, s.Fleets[0], func(spec *v1beta1.OutboxRelaySpec) { spec.Replicas = new(int32(3)) }))
 	return errors.Join(errs...)
 }
 

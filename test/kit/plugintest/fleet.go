@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/namespaces"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -21,7 +21,7 @@ import (
 
 // Fleet creates a healthy fleet, and deletes it when the test ends. change may be nil, and may edit
 // spec and status.
-func Fleet(t testing.TB, namespace, name string, change func(*v1alpha1.OutboxRelay)) *v1alpha1.OutboxRelay {
+func Fleet(t testing.TB, namespace, name string, change func(*v1beta1.OutboxRelay)) *v1beta1.OutboxRelay {
 	t.Helper()
 	Need(t)
 	relay := HealthyFleet(namespace, name)
@@ -40,40 +40,41 @@ func Fleet(t testing.TB, namespace, name string, change func(*v1alpha1.OutboxRel
 
 // HealthyFleet is what Fleet starts from: two relays, 10 events/s, and 12 waiting events of which
 // the oldest is 2 s old.
-func HealthyFleet(namespace, name string) *v1alpha1.OutboxRelay {
-	relay := &v1alpha1.OutboxRelay{
+func HealthyFleet(namespace, name string) *v1beta1.OutboxRelay {
+	relay := &v1beta1.OutboxRelay{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
-		Spec: v1alpha1.OutboxRelaySpec{
-			Table: "public.outbox", Topic: "events", Ordering: v1alpha1.Ordering{Mode: v1alpha1.OrderingNone},
-			Database: v1alpha1.Database{URIFrom: v1alpha1.SecretSource{SecretKeyRef: v1alpha1.KeyReference{Name: "database", Key: "uri"}}},
-			Kafka:    v1alpha1.Kafka{BootstrapServers: []string{"kafka.invalid:9092"}},
+		Spec: v1beta1.OutboxRelaySpec{
+			Table: "public.outbox", Topic: "events", Ordering: v1beta1.Ordering{Mode: v1beta1.OrderingNone},
+			Mapping: v1beta1.Mapping{Preset: v1beta1.PresetRelayfleet}, Destination: v1beta1.Destination{Protect: new(false)},
+			Database: v1beta1.Database{URIFrom: v1beta1.SecretSource{SecretKeyRef: v1beta1.KeyReference{Name: "database", Key: "uri"}}},
+			Kafka:    v1beta1.Kafka{BootstrapServers: []string{"kafka.invalid:9092"}},
 		},
-		Status: v1alpha1.OutboxRelayStatus{
+		Status: v1beta1.OutboxRelayStatus{
 			ObservedGeneration: 1, Replicas: new(int32(2)), ReadyReplicas: new(int32(2)),
-			Backlog: &v1alpha1.BacklogStatus{
+			Backlog: &v1beta1.BacklogStatus{
 				OldestEligibleAgeSeconds: new(int64(2)), Eligible: new(int64(12)), Failed: new(int64(0)), CountLimit: new(int64(10_000)),
 				PublishedPerMinute: new(int64(600)), SampledAt: new(metav1.Now()),
 			},
-			Scaling: &v1alpha1.ScalingStatus{DesiredReplicas: new(int32(2))},
+			Scaling: &v1beta1.ScalingStatus{DesiredReplicas: new(int32(2))},
 		},
 	}
-	SetCondition(relay, v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning, "2 of 2 relays are ready")
-	SetCondition(relay, v1alpha1.ConditionAvailable, metav1.ConditionTrue, conditions.ReasonRelaysRunning, "2 of 2 relays are ready")
-	SetCondition(relay, v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, conditions.ReasonReachable, "the relays can use the database")
-	SetCondition(relay, v1alpha1.ConditionBrokerReachable, metav1.ConditionTrue, conditions.ReasonReachable, "the relays can publish")
-	SetCondition(relay, v1alpha1.ConditionBacklogKnown, metav1.ConditionTrue, conditions.ReasonSampled, "a relay has sampled the backlog")
-	SetCondition(relay, v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionTrue, conditions.ReasonWithinTarget, "the backlog is within its target")
-	SetCondition(relay, v1alpha1.ConditionFailedEvents, metav1.ConditionFalse, conditions.ReasonNoFailedEvents, "no row is FAILED")
+	SetCondition(relay, v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning, "2 of 2 relays are ready")
+	SetCondition(relay, v1beta1.ConditionAvailable, metav1.ConditionTrue, conditions.ReasonRelaysRunning, "2 of 2 relays are ready")
+	SetCondition(relay, v1beta1.ConditionDatabaseReachable, metav1.ConditionTrue, conditions.ReasonReachable, "the relays can use the database")
+	SetCondition(relay, v1beta1.ConditionBrokerReachable, metav1.ConditionTrue, conditions.ReasonReachable, "the relays can publish")
+	SetCondition(relay, v1beta1.ConditionBacklogKnown, metav1.ConditionTrue, conditions.ReasonSampled, "a relay has sampled the backlog")
+	SetCondition(relay, v1beta1.ConditionBacklogWithinTarget, metav1.ConditionTrue, conditions.ReasonWithinTarget, "the backlog is within its target")
+	SetCondition(relay, v1beta1.ConditionFailedEvents, metav1.ConditionFalse, conditions.ReasonNoFailedEvents, "no row is FAILED")
 	return relay
 }
 
 // SetCondition changes a fleet in memory.
-func SetCondition(relay *v1alpha1.OutboxRelay, condition string, status metav1.ConditionStatus, reason, message string) {
+func SetCondition(relay *v1beta1.OutboxRelay, condition string, status metav1.ConditionStatus, reason, message string) {
 	meta.SetStatusCondition(&relay.Status.Conditions, metav1.Condition{Type: condition, Status: status, Reason: reason, Message: message})
 }
 
 // Deployment creates the Deployment of a fleet, with two replicas. No controller creates its pods.
-func Deployment(t testing.TB, relay *v1alpha1.OutboxRelay) *appsv1.Deployment {
+func Deployment(t testing.TB, relay *v1beta1.OutboxRelay) *appsv1.Deployment {
 	t.Helper()
 	labels := resources.Selector(relay)
 	deployment := &appsv1.Deployment{

@@ -68,7 +68,8 @@ func New(c Config, schema string, preset settings.Preset) *Fleet {
 		Topic:                c.Name,
 		LeaseDurationSeconds: int(settings.MinLease.Seconds()),
 		BatchSize:            100,
-		Kafka:                settings.Kafka{BootstrapServers: c.Brokers.Addresses},
+		Kafka:                settings.Kafka{BootstrapServers: c.Brokers.Addresses, Compression: settings.LZ4},
+		Destination:          settings.Destination{Protect: new(false)},
 	}}
 	if preset != settings.PresetQueue {
 		f.Settings.Ordering.Mode = settings.OrderNone

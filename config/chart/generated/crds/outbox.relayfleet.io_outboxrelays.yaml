@@ -38,7 +38,7 @@ spec:
       jsonPath: .status.scaling.effective.targetBacklogAgeSeconds
       name: Target
       type: integer
-    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+    - jsonPath: .status.summary.reason
       name: Reason
       type: string
     - description: rows that wait for an earlier event
@@ -2382,6 +2382,11 @@ spec:
                 - message: write either authentication or the header Authorization
                   rule: '!has(self.headers) || !has(self.authentication) || self.headers.all(h,
                     h.name.lowerAscii() != ''authorization'')'
+                - message: 'avroInput Binary needs versions: encoded Avro does not
+                    say which version wrote it, so pin the version that the application
+                    writes'
+                  rule: self.?avroInput.orValue('JSON') != 'Binary' || has(self.versions)
+                    && size(self.versions) > 0
               serviceAccount:
                 properties:
                   aws:
@@ -2868,11 +2873,11 @@ spec:
               message: 'existingRows Skip is for claims by shard: with a status column,
                 relays publish the rows that have the status ready'
               rule: self.?provision.?table.?existingRows.orValue('Publish') != 'Skip'
-                || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                || self.?mapping.?preset.orValue('Queue') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
             - message: 'ordering mode Table needs claims by shard, because one relay
                 must own all rows: use preset Queue'
-              rule: self.?ordering.?mode.orValue('None') != 'Table' || self.?mapping.?preset.orValue('Relayfleet')
+              rule: self.?ordering.?mode.orValue('None') != 'Table' || self.?mapping.?preset.orValue('Queue')
                 == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
             - fieldPath: .ordering.mode
@@ -2881,11 +2886,11 @@ spec:
                 holds up its key, or None to let them overtake each other'
               optionalOldSelf: true
               rule: self.?ordering.?mode.hasValue() || self.?priority.?enabled.orValue(false)
-                || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                || self.?mapping.?preset.orValue('Queue') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0 || size(self.?mapping.?columns.?key.orValue('key')) == 0 || (oldSelf.hasValue()
                 && !(oldSelf.value().?ordering.?mode.hasValue() || oldSelf.value().?priority.?enabled.orValue(false)
-                || oldSelf.value().?mapping.?preset.orValue('Relayfleet') == 'Queue'
-                || size(oldSelf.value().?mapping.?columns.?status.orValue('status'))
+                || oldSelf.value().?mapping.?preset.orValue('Queue') == 'Queue' ||
+                size(oldSelf.value().?mapping.?columns.?status.orValue('status'))
                 == 0 || size(oldSelf.value().?mapping.?columns.?key.orValue('key'))
                 == 0))
           status:
@@ -3231,8 +3236,8 @@ spec:
         - message: 'metadata.name: use at most 50 characters and ''-'' in place of
             ''.'', because pods and labels are named after it'
           rule: size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')
-    served: true
-    storage: true
+    served: false
+    storage: false
     subresources:
       scale:
         labelSelectorPath: .status.selector
@@ -6888,11 +6893,11 @@ spec:
               message: 'existingRows Skip is for claims by shard: with a status column,
                 relays publish the rows that have the status ready'
               rule: self.?provision.?table.?existingRows.orValue('Publish') != 'Skip'
-                || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                || self.?mapping.?preset.orValue('Queue') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
             - message: 'ordering mode Table needs claims by shard, because one relay
                 must own all rows: use preset Queue'
-              rule: self.?ordering.?mode.orValue('None') != 'Table' || self.?mapping.?preset.orValue('Relayfleet')
+              rule: self.?ordering.?mode.orValue('None') != 'Table' || self.?mapping.?preset.orValue('Queue')
                 == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
             - fieldPath: .ordering.mode
@@ -6901,11 +6906,11 @@ spec:
                 holds up its key, or None to let them overtake each other'
               optionalOldSelf: true
               rule: self.?ordering.?mode.hasValue() || self.?priority.?enabled.orValue(false)
-                || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                || self.?mapping.?preset.orValue('Queue') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0 || size(self.?mapping.?columns.?key.orValue('key')) == 0 || (oldSelf.hasValue()
                 && !(oldSelf.value().?ordering.?mode.hasValue() || oldSelf.value().?priority.?enabled.orValue(false)
-                || oldSelf.value().?mapping.?preset.orValue('Relayfleet') == 'Queue'
-                || size(oldSelf.value().?mapping.?columns.?status.orValue('status'))
+                || oldSelf.value().?mapping.?preset.orValue('Queue') == 'Queue' ||
+                size(oldSelf.value().?mapping.?columns.?status.orValue('status'))
                 == 0 || size(oldSelf.value().?mapping.?columns.?key.orValue('key'))
                 == 0))
           status:
@@ -7460,7 +7465,7 @@ spec:
             ''.'', because pods and labels are named after it'
           rule: size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')
     served: true
-    storage: false
+    storage: true
     subresources:
       scale:
         labelSelectorPath: .status.selector

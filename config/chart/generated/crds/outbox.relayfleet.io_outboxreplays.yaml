@@ -302,8 +302,8 @@ spec:
         - message: 'metadata.name: use at most 50 characters and ''-'' in place of
             ''.'', because a Job and its pod are named after it'
           rule: size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')
-    served: true
-    storage: true
+    served: false
+    storage: false
     subresources:
       status: {}
   - additionalPrinterColumns:
@@ -696,6 +696,6 @@ spec:
             ''.'', because a Job and its pod are named after it'
           rule: size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')
     served: true
-    storage: false
+    storage: true
     subresources:
       status: {}
