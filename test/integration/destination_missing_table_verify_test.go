@@ -13,7 +13,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/destination"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestProtectedFleetPublishesWithoutTheTableOfDestinations(t *testing.T) {

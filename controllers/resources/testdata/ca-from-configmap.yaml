@@ -11,7 +11,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -25,6 +25,8 @@ data:
       tls:
         caFile: /etc/relayfleet/database/ca.crt
       uriFile: /etc/relayfleet/database/uri
+    destination:
+      protect: true
     fleet:
       name: orders
       namespace: shop
@@ -32,13 +34,14 @@ data:
     kafka:
       bootstrapServers:
       - kafka:9092
-    ordering:
-      mode: None
+      compression: None
+    mapping:
+      preset: Queue
     table:
       name: outbox
       schema: public
     topic: orders.events
-    version: 1
+    version: 2
 immutable: true
 kind: ConfigMap
 metadata:
@@ -48,10 +51,10 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-81be459c7a
+  name: orders-relay-263791e26d
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -70,7 +73,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -98,7 +101,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: dd176e9232
+        outbox.relayfleet.io/revision: 283ed1a8a0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -181,7 +184,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: dd176e9232
+            outbox.relayfleet.io/revision: 283ed1a8a0
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -190,13 +193,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: dd176e9232
+            outbox.relayfleet.io/revision: 283ed1a8a0
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-81be459c7a
+          name: orders-relay-263791e26d
         name: settings
       - name: database
         projected:
@@ -226,7 +229,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -253,7 +256,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -304,7 +307,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay

@@ -11,7 +11,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -26,6 +26,11 @@ data:
       tls:
         caFile: /etc/relayfleet/database/ca.crt
       uriFile: /etc/relayfleet/database/uri
+    destination:
+      protect: true
+      replaces:
+        topicFrom:
+          template: alarm.{kind}
     fleet:
       name: orders
       namespace: shop
@@ -77,7 +82,7 @@ data:
         tls:
           caFile: /etc/relayfleet/collector/ca.crt
         url: https://otel-collector:4318
-    version: 1
+    version: 2
 immutable: true
 kind: ConfigMap
 metadata:
@@ -87,10 +92,10 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-fdf4caee83
+  name: orders-relay-a0fd143a64
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -109,7 +114,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -137,7 +142,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: db25c364ff
+        outbox.relayfleet.io/revision: 071c4c80df
     spec:
       automountServiceAccountToken: false
       containers:
@@ -161,8 +166,6 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.namespace
-        - name: RELAYFLEET_DESTINATION
-          value: '{"protect":true,"replaces":{"topicFrom":{"template":"alarm.{kind}"}}}'
         - name: GOMEMLIMIT
           value: "483183810"
         image: registry.example.com/relayfleet:v1
@@ -231,7 +234,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: db25c364ff
+            outbox.relayfleet.io/revision: 071c4c80df
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -240,13 +243,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: db25c364ff
+            outbox.relayfleet.io/revision: 071c4c80df
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-fdf4caee83
+          name: orders-relay-a0fd143a64
         name: settings
       - name: database
         projected:
@@ -339,7 +342,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -366,7 +369,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -417,7 +420,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay

@@ -11,7 +11,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -34,6 +34,14 @@ data:
         mode: VerifyCA
         privateKeyFile: /etc/relayfleet/database/tls.key
       uriFile: /etc/relayfleet/database/uri
+    destination:
+      protect: false
+      replaces:
+        clusterID: MkU3OEVBNTcwNTJENDM2Qk
+        table: Payments.Events
+        topic: payments
+        topicFrom:
+          column: topic
     encoding:
       key: Avro
       value: Plain
@@ -156,7 +164,7 @@ data:
           privateKeyFile: /etc/relayfleet/collector/tls.key
         url: https://otel-collector:4318
       contextColumn: trace
-    version: 1
+    version: 2
     wakeUp:
       channel: payments_outbox
       mode: Notify
@@ -169,10 +177,10 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-25d6e9d0a6
+  name: orders-relay-1f25170f52
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -191,7 +199,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -222,7 +230,7 @@ spec:
         app.kubernetes.io/part-of: relayfleet
         example.com/team: payments
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 5e2bcee6f4
+        outbox.relayfleet.io/revision: 614c4704f3
     spec:
       automountServiceAccountToken: false
       containers:
@@ -247,8 +255,6 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.namespace
-        - name: RELAYFLEET_DESTINATION
-          value: '{"protect":false,"replaces":{"clusterID":"MkU3OEVBNTcwNTJENDM2Qk","topic":"payments","topicFrom":{"column":"topic"},"table":"Payments.Events"}}'
         - name: GOMEMLIMIT
           value: "966367620"
         - name: GOMAXPROCS
@@ -329,7 +335,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 5e2bcee6f4
+            outbox.relayfleet.io/revision: 614c4704f3
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -338,13 +344,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 5e2bcee6f4
+            outbox.relayfleet.io/revision: 614c4704f3
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-25d6e9d0a6
+          name: orders-relay-1f25170f52
         name: settings
       - name: database
         projected:
@@ -481,7 +487,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -508,7 +514,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -560,7 +566,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay

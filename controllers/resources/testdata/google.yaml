@@ -11,7 +11,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -31,6 +31,8 @@ data:
           stsEndpoint: https://sts.example.com
           tokenFile: /etc/relayfleet/database/identity-token
       uriFile: /etc/relayfleet/database/uri
+    destination:
+      protect: true
     fleet:
       name: orders
       namespace: shop
@@ -48,14 +50,15 @@ data:
         type: OAUTHBEARER
       bootstrapServers:
       - kafka:9092
+      compression: None
       tls: {}
-    ordering:
-      mode: None
+    mapping:
+      preset: Queue
     table:
       name: outbox
       schema: public
     topic: orders.events
-    version: 1
+    version: 2
 immutable: true
 kind: ConfigMap
 metadata:
@@ -65,10 +68,10 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-4ca24f8272
+  name: orders-relay-231b4314c0
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -87,7 +90,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -115,7 +118,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 69d99c3252
+        outbox.relayfleet.io/revision: 996240a695
     spec:
       automountServiceAccountToken: false
       containers:
@@ -201,7 +204,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 69d99c3252
+            outbox.relayfleet.io/revision: 996240a695
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -210,13 +213,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 69d99c3252
+            outbox.relayfleet.io/revision: 996240a695
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-4ca24f8272
+          name: orders-relay-231b4314c0
         name: settings
       - name: database
         projected:
@@ -263,7 +266,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -290,7 +293,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -341,7 +344,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay

@@ -11,7 +11,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -23,6 +23,8 @@ data:
   settings.yaml: |
     database:
       uriFile: /etc/relayfleet/database/uri
+    destination:
+      protect: true
     fleet:
       name: orders
       namespace: shop
@@ -30,13 +32,14 @@ data:
     kafka:
       bootstrapServers:
       - kafka:9092
-    ordering:
-      mode: None
+      compression: None
+    mapping:
+      preset: Queue
     table:
       name: outbox
       schema: public
     topic: orders.events
-    version: 1
+    version: 2
 immutable: true
 kind: ConfigMap
 metadata:
@@ -46,10 +49,10 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-b353f922a5
+  name: orders-relay-f81fbaa266
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -68,7 +71,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -96,7 +99,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 639c2c3b72
+        outbox.relayfleet.io/revision: 501ac90ba2
     spec:
       automountServiceAccountToken: false
       containers:
@@ -179,7 +182,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 639c2c3b72
+            outbox.relayfleet.io/revision: 501ac90ba2
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -188,13 +191,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 639c2c3b72
+            outbox.relayfleet.io/revision: 501ac90ba2
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-b353f922a5
+          name: orders-relay-f81fbaa266
         name: settings
       - name: database
         projected:
@@ -218,7 +221,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -245,7 +248,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -296,7 +299,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay

@@ -11,7 +11,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -23,6 +23,8 @@ data:
   settings.yaml: |
     database:
       uriFile: /etc/relayfleet/database/uri
+    destination:
+      protect: true
     fleet:
       name: orders
       namespace: shop
@@ -42,13 +44,13 @@ data:
       compression: Zstd
       tls:
         mode: VerifyCA
-    ordering:
-      mode: None
+    mapping:
+      preset: Queue
     table:
       name: outbox
       schema: public
     topic: orders.events
-    version: 1
+    version: 2
 immutable: true
 kind: ConfigMap
 metadata:
@@ -58,10 +60,10 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-57d26b14ff
+  name: orders-relay-d51e10a0df
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -80,7 +82,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -108,7 +110,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: fe4be2fd75
+        outbox.relayfleet.io/revision: e0ec1d4035
     spec:
       automountServiceAccountToken: false
       containers:
@@ -194,7 +196,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: fe4be2fd75
+            outbox.relayfleet.io/revision: e0ec1d4035
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -203,13 +205,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: fe4be2fd75
+            outbox.relayfleet.io/revision: e0ec1d4035
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-57d26b14ff
+          name: orders-relay-d51e10a0df
         name: settings
       - name: database
         projected:
@@ -248,7 +250,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -275,7 +277,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay
@@ -326,7 +328,7 @@ metadata:
   name: orders-relay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxRelay

@@ -3,6 +3,8 @@ data:
   settings.yaml: |
     database:
       uriFile: /etc/relayfleet/database/uri
+    destination:
+      protect: true
     fleet:
       name: orders
       namespace: shop
@@ -10,8 +12,9 @@ data:
     kafka:
       bootstrapServers:
       - kafka:9092
-    ordering:
-      mode: None
+      compression: None
+    mapping:
+      preset: Queue
     replay:
       name: orders-after-the-outage
       reason: the broker takes messages of this size now
@@ -23,7 +26,7 @@ data:
       name: outbox
       schema: public
     topic: orders.events
-    version: 1
+    version: 2
 immutable: true
 kind: ConfigMap
 metadata:
@@ -33,10 +36,10 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-after-the-outage-replay-368cb31d47
+  name: orders-after-the-outage-replay-2f4ab272a9
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxReplay
@@ -57,7 +60,7 @@ metadata:
   name: orders-after-the-outage-dry-run
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxReplay
@@ -158,7 +161,7 @@ spec:
       terminationGracePeriodSeconds: 30
       volumes:
       - configMap:
-          name: orders-after-the-outage-replay-368cb31d47
+          name: orders-after-the-outage-replay-2f4ab272a9
         name: settings
       - name: database
         projected:

@@ -14,6 +14,14 @@ data:
         mode: VerifyCA
         privateKeyFile: /etc/relayfleet/database/tls.key
       uriFile: /etc/relayfleet/database/uri
+    destination:
+      protect: false
+      replaces:
+        clusterID: MkU3OEVBNTcwNTJENDM2Qk
+        table: Payments.Events
+        topic: payments
+        topicFrom:
+          column: topic
     encoding:
       key: Avro
       value: Plain
@@ -153,7 +161,7 @@ data:
           privateKeyFile: /etc/relayfleet/collector/tls.key
         url: https://otel-collector:4318
       contextColumn: trace
-    version: 1
+    version: 2
     wakeUp:
       channel: payments_outbox
       mode: Notify
@@ -166,10 +174,10 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: payments-twice-replay-cdb76d23c9
+  name: payments-twice-replay-1bc026f8dc
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxReplay
@@ -190,7 +198,7 @@ metadata:
   name: payments-twice-replay
   namespace: shop
   ownerReferences:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     blockOwnerDeletion: true
     controller: true
     kind: OutboxReplay
@@ -254,8 +262,6 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.namespace
-        - name: RELAYFLEET_DESTINATION
-          value: '{"protect":false,"replaces":{"clusterID":"MkU3OEVBNTcwNTJENDM2Qk","topic":"payments","topicFrom":{"column":"topic"},"table":"Payments.Events"}}'
         - name: GOMEMLIMIT
           value: "966367620"
         - name: GOMAXPROCS
@@ -308,7 +314,7 @@ spec:
         value: relays
       volumes:
       - configMap:
-          name: payments-twice-replay-cdb76d23c9
+          name: payments-twice-replay-1bc026f8dc
         name: settings
       - name: database
         projected:
