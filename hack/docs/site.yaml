@@ -132,5 +132,5 @@ nav:
     - contributing/decisions/0017-wake-up-trigger.md
     - contributing/decisions/0018-journal.md
     - contributing/decisions/0019-shaping-libraries.md
-    - contributing/decisions/0020-two-api-versions.md
+    - contributing/decisions/0020-one-api-version.md
     - contributing/decisions/0021-spares.md

@@ -14,8 +14,6 @@ import yaml
 
 DOCS = Path("docs")
 HERE = Path(__file__).parent
-# These pages stay out of the navigation: one only keeps an old address alive, and new users do not need the other.
-UNLISTED = {"operate/alerts.md", "earlier-builds.md"}
 
 # Code is matched first, so that what looks like a link inside of it stays as it is.
 CODE_OR_LINK = re.compile(r"^ *```.*?^ *```$|`[^`]+`|\]\((?P<target>[^):#]+)(?P<anchor>#[^)]*)?\)", re.M | re.S)
@@ -33,7 +31,7 @@ def navigation_errors(navigation):
     """Zensical checks links, but not the navigation."""
     pages = {page.relative_to(DOCS).as_posix() for page in DOCS.rglob("*.md")}
     listed = pages_in(navigation)
-    return [f"docs/{page} is missing from nav in hack/docs/site.yaml" for page in sorted(pages - listed - UNLISTED)] + [
+    return [f"docs/{page} is missing from nav in hack/docs/site.yaml" for page in sorted(pages - listed)] + [
         f"hack/docs/site.yaml lists docs/{page}, which does not exist" for page in sorted(listed - pages)
     ]
 

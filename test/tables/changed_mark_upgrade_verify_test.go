@@ -71,7 +71,7 @@ func (f changedFleet) upgrade(u *user, withPrevious string) {
 	}
 	u.publish("before", withPrevious+drain)
 	u.sql("DELETE FROM outbox; INSERT INTO outbox (payload, touched_at) VALUES ('waiting', now());" + f.lastChange)
-	if f.needsStep { // These are the commands of docs/earlier-builds.md.
+	if f.needsStep { // These are the commands of docs/reference/findings.md.
 		require.Contains(u.t, u.refused(drain), "what marks a row as published")
 		require.True(u.t, u.runSQLOfChangedMark(wasWrong))
 		u.run(apply)
