@@ -45,7 +45,7 @@ func jsonOutputs(t *testing.T) (names []string) {
 		names = append(names, jsonFields("json "+command+" $", document)...)
 	}
 	for _, state := range fleet.States {
-		names = append(names, "fleet state "+string(fleet.ScriptState(state, "")))
+		names = append(names, "fleet state "+string(state))
 	}
 	return append(names, "severity "+string(schema.Blocking), "severity "+string(schema.Warning), "severity "+string(schema.Info))
 }

@@ -189,7 +189,7 @@ func (r *replayRun) readFlags(c *cobra.Command) error {
 	// The resource stores whole seconds. Round the start down and the end up to miss no event.
 	return errors.Join(
 		parseTime("since", r.since, 0, &r.Selection.Since),
-		parseTime(end, r.before, time.Second-1, &r.Selection.FailedBefore),
+		parseTime(end, r.before, time.Second-1, &r.Selection.Until),
 	)
 }
 

@@ -55,8 +55,6 @@ func replayProgress(s fleet.ReplaySummary) string {
 	switch {
 	case s.Reason != conditions.ReasonRunning:
 		return printable(s.Message)
-	case !s.Execute:
-		return "counting"
 	case s.Replayed != nil:
 		return countFigure(s.Replayed, nil) + " of " + countFigure(s.Selected, nil)
 	default:

@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
-	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
@@ -77,8 +76,8 @@ func TestReplayCountsAndThenExecutes(t *testing.T) {
 	spec := o.count(2).Spec
 	assert.Equal(t, "alice", spec.RequestedBy)
 	assert.Equal(t, "topic created", spec.Reason)
-	assert.WithinRange(t, spec.Selection.FailedBefore.Time, started, time.Now().Add(time.Second))
-	spec.Selection.FailedBefore = metav1.Time{}
+	assert.WithinRange(t, spec.Selection.Until.Time, started, time.Now().Add(time.Second))
+	spec.Selection.Until = metav1.Time{}
 	assert.Equal(t, v1beta1.ReplaySelection{IDs: []string{"7", "8"}, Keys: []string{"k"}, ErrorPattern: "%large%", Limit: 2}, spec.Selection)
 
 	o.report(true, "Running", v1beta1.OutboxReplayStatus{Selected: new(int64(2)), Replayed: new(int64(1))})
@@ -91,19 +90,11 @@ func TestReplayCountsAndThenExecutes(t *testing.T) {
 	assert.Len(t, o.replays(), 1)
 }
 
-func TestDiscardNeedsAnOperatorThatKnowsIt(t *testing.T) {
+func TestDiscardCountsAndThenExecutes(t *testing.T) {
 	o := newPlayedOperator(t)
 	args := []string{"discard", "orders", "-n", o.namespace, "--id=7", "--reason", "not needed", "--execute"}
 	c := startLive(t, nil, args...)
-	replay := o.count(1)
-	require.ErrorContains(t, c.wait(), "too old to discard")
-	require.False(t, o.replays()[0].Spec.Execute)
-	require.NoError(t, plugintest.Admin.Delete(t.Context(), replay))
-
-	c = startLive(t, nil, args...)
-	replay = o.await(false)
-	require.True(t, replay.Spec.Discard)
-	o.report(false, "DryRun", v1beta1.OutboxReplayStatus{Selected: new(int64(1)), Request: resources.ReplayRequest(replay)})
+	require.True(t, o.count(1).Spec.Discard)
 	o.report(true, "Discarded", v1beta1.OutboxReplayStatus{Selected: new(int64(1)), Discarded: new(int64(1)), Skipped: new(int64(0))})
 	require.NoError(t, c.wait())
 	assert.Contains(t, c.text(), "Discarded, and kept in relayfleet_replay: 1.")
@@ -116,8 +107,6 @@ func TestMarkSelectsByTopic(t *testing.T) {
 	require.ErrorContains(t, err, "--for-topic is empty")
 
 	c := startLive(t, nil, append(args, "--for-topic=ordres")...)
-	o.report(false, "Running", v1beta1.OutboxReplayStatus{}) // An older operator gives a dry run this reason.
-	c.expect("  counting")
 	spec := o.count(2).Spec
 	require.True(t, spec.MarkFailed)
 	require.Equal(t, []string{"ordres"}, spec.Selection.Topics)

@@ -2,7 +2,6 @@ package plugin
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -87,7 +86,7 @@ func (v *statusView) run(ctx context.Context, cluster *fleet.Cluster, watch bool
 		if err != nil {
 			return err
 		}
-		v.scope = fleet.Scope{Namespaces: []string{cluster.Namespace}, Notes: cluster.VersionNotes(ctx)}
+		v.scope = fleet.Scope{Namespaces: []string{cluster.Namespace}}
 		relays = append(relays, relay)
 	} else {
 		v.scope, err = cluster.Scope(ctx)
@@ -167,24 +166,10 @@ func (v *statusView) noFleets() string { return "There are " + noFleetsIn(v.scop
 type fleetStatus struct {
 	fleet.Summary `json:",inline"`
 
-	Scaling *v1beta1.ScalingStatus `json:"scaling,omitempty"`
-	relay   *v1beta1.OutboxRelay
-}
-
-// MarshalJSON writes each "state" with the values that scripts rely on (see fleet.ScriptState), and
-// adds the displayed state as "summaryState".
-func (f fleetStatus) MarshalJSON() ([]byte, error) {
-	type fields fleetStatus // This type has no MarshalJSON, which avoids endless recursion.
-	document := struct {
-		fields
-
-		SummaryState fleet.State `json:"summaryState"`
-	}{fields(f), f.State}
-	document.State, document.Problems = fleet.ScriptState(f.State, f.Reason), slices.Clone(f.Problems)
-	for i, p := range f.Problems {
-		document.Problems[i].State = fleet.ScriptState(p.State, p.Reason)
-	}
-	return json.Marshal(document)
+	// SummaryState equals State. The manual tells scripts to read it.
+	SummaryState fleet.State            `json:"summaryState"`
+	Scaling      *v1beta1.ScalingStatus `json:"scaling,omitempty"`
+	relay        *v1beta1.OutboxRelay
 }
 
 func (f fleetStatus) key() string { return f.Namespace + "/" + f.Name }
@@ -194,7 +179,7 @@ func statusesOf(relays []*v1beta1.OutboxRelay, now time.Time, absent fleet.Absen
 	fleets := make([]fleetStatus, 0, len(relays))
 	for _, relay := range relays {
 		summary := fleet.Summarize(relay, now).WithOperators(absent).WithFlags(flags)
-		fleets = append(fleets, fleetStatus{summary, relay.Status.Scaling, relay})
+		fleets = append(fleets, fleetStatus{summary, summary.State, relay.Status.Scaling, relay})
 	}
 	slices.SortFunc(fleets, func(a, b fleetStatus) int { return fleet.WorstFirst(a.Summary, b.Summary) })
 	return fleets

@@ -130,7 +130,7 @@ func TestNextStepRunsInThePodThatTheOperatorNames(t *testing.T) {
 func TestNextStepNamesTheContainerEvenIfTheOperatorDoesNot(t *testing.T) {
 	relay := fleetWith("Ready", "False", "PermissionDenied")
 	plugintest.SetCondition(relay, "SchemaValid", metav1.ConditionFalse, "PermissionDenied",
-		"run `kubectl exec -n shop pod -- /relayfleet schema check --config settings.yaml`")
+		"run `kubectl exec -n shop pod -c relay -- /relayfleet schema check --config settings.yaml`")
 	assert.Contains(t, fleet.Summarize(relay, time.Now()).Next, "`kubectl exec -n shop pod -c relay -- /relayfleet schema check --config settings.yaml`")
 
 	relay = fleetWith("Ready", "False", "ProvisionFailed", "Provisioned", "False", "ProvisionFailed")

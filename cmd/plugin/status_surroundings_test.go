@@ -13,7 +13,6 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -98,7 +97,7 @@ func TestStatusShowsTheNamespacesThatTheUserMaySee(t *testing.T) {
 }
 
 // The test changes the shared API server, so it must not be parallel.
-func TestOlderAndMissingCRDs(t *testing.T) {
+func TestMissingCRDs(t *testing.T) {
 	ctx, kubeconfig := context.WithoutCancel(t.Context()), plugintest.Kubeconfig(t, "admin", "system:masters")
 	waitFor := func(pattern string) {
 		require.EventuallyWithT(t, func(c *assert.CollectT) {
@@ -117,10 +116,6 @@ func TestOlderAndMissingCRDs(t *testing.T) {
 		require.Eventually(t, func() bool { return plugintest.Admin.Create(ctx, original.DeepCopy()) == nil }, patience, glance)
 		waitFor("^There are no fleets")
 	}()
-
-	strip := `[{"op": "remove", "path": "/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/backlog/properties/blockedBy"}]`
-	require.NoError(t, plugintest.Admin.Patch(ctx, crd, client.RawPatch(types.JSONPatchType, []byte(strip))))
-	waitFor("^The cluster's CRDs are older than this tool.*\nThere are no fleets")
 
 	require.NoError(t, plugintest.Admin.Delete(ctx, crd))
 	waitFor("^Relayfleet's CRDs are not installed")

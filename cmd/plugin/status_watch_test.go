@@ -134,11 +134,11 @@ func TestWatchOfOneFleetEndsWhenItVanishes(t *testing.T) {
 	plugintest.Fleet(t, namespace, "other", makeFailed)
 	text, document := startLive(t, nil, "status", "orders", "-w", "-n", namespace), startLive(t, nil, "status", "orders", "-w", "-o", "yaml", "-n", namespace)
 	text.expect("orders: Publishing")
-	document.expect("state: Healthy")
+	document.expect("state: Publishing")
 	makeBehind(orders)
 	require.NoError(t, plugintest.Admin.Status().Update(t.Context(), orders))
 	text.expect("orders: Behind")
-	document.expect("(?s)state: Healthy.*\n---\n.*state: Behind")
+	document.expect("(?s)state: Publishing.*\n---\n.*state: Behind")
 
 	document.interrupt()
 	require.NoError(t, document.wait())

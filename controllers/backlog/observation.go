@@ -181,16 +181,11 @@ func (o Observation) Rates() report.Rates {
 }
 
 // Busy returns the sum of the healthy relays' busy times, and the longest one. An unpolled relay
-// counts as an average one. The result is unknown without a healthy relay, and if one is of a
-// version that reports no busy time.
+// counts as an average one. The result is unknown without a healthy relay.
 func (o Observation) Busy() (total report.Busy, longestMillis int64, known bool) {
 	var number int64
 	for _, a := range o.Responses {
-		switch busy := a.Report.Busy; {
-		case !isHealthy(a.Report):
-		case busy == nil:
-			return report.Busy{}, 0, false
-		default:
+		if busy := a.Report.Busy; busy != nil && isHealthy(a.Report) {
 			total.Millis, total.Published = total.Millis+busy.Millis, total.Published+busy.Published
 			longestMillis, number = max(longestMillis, busy.Millis), number+1
 		}

@@ -28,18 +28,6 @@ func (o Observation) Ownership(code problem.Code) (found report.Ownership) {
 	return found
 }
 
-// IgnoresDestination reports whether the fleet owns its table, but all its relays are too old to
-// support spec.destination.protect. Such relays send no Ownership in their reports.
-func (o Observation) IgnoresDestination() (ignores bool) {
-	for _, a := range o.Responses {
-		if a.Report.Ownership != nil {
-			return false
-		}
-		ignores = ignores || a.Report.Table.Code == problem.OK
-	}
-	return ignores
-}
-
 // Clusters returns the Kafka clusters that relays report, sorted by when the fleet moved to each.
 func (o Observation) Clusters() (clusters []report.Cluster) {
 	for _, a := range o.Responses {

@@ -279,7 +279,7 @@ var Catalog = []Condition{
 			{
 				ReasonDestinationUnprotected, "True",
 				"Warning: `destination.protect` is true, but the relays cannot record the destination.",
-				"Run `relayfleet schema apply` with `--role`. If the message mentions the image, update `spec.image`.",
+				"Run `relayfleet schema apply` with `--role`.",
 			},
 			reasonOf(problem.Ownership.Row(problem.TableOwnedBy), "False"),
 			reasonOf(problem.Ownership.Row(problem.DestinationProtected), "False"),
@@ -350,7 +350,7 @@ var Catalog = []Condition{
 			{ReasonProgressing, "True", "No eligible row is waiting, or the backlog is draining.", ""},
 			{
 				ReasonNotReported, "Unknown",
-				"No relay has reported a result yet, or the relay image is too old to probe.",
+				"No relay has reported a result yet.",
 				"See [BacklogKnown](#backlogknown).",
 			},
 			{ReasonSuspended, "Unknown", "`spec.suspend` is true.", ""},
@@ -444,8 +444,8 @@ var Catalog = []Condition{
 			},
 			{
 				ReasonCountingStops, "Unknown",
-				"The relay image is too old to estimate the backlog, and it stops counting below `limitRows`.",
-				"Update `spec.image`, lower `limitRows`, or use `limitBytes`.",
+				"The relays stop counting below `limitRows`, and their query that estimates the rest has failed.",
+				"Each sample tries again. If this persists, lower `limitRows`, or use `limitBytes`.",
 			},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
 		},

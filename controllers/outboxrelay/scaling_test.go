@@ -31,7 +31,7 @@ func TestEstimateLeavesBlockedRowsOut(t *testing.T) {
 		"by shard, mostly blocked":     {10_000, 9000, 15_000, 10_000},
 		"in rows":                      {9999, 1, 600_000, 599_940},
 		"in rows, behind a halted key": {10, 9990, 600_000, 600},
-		"an earlier version":           {10_000, 1, 0, 0},
+		"a failed estimate":            {10_000, 1, 0, 0},
 	} {
 		require.Equal(t, c.want, eligibleEstimate(report.Backlog{Cap: 10_000, Eligible: c.eligible, Blocked: c.blocked, EstimatedRows: c.estimated}), name)
 	}

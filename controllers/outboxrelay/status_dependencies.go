@@ -185,8 +185,7 @@ func (s *relayScope) setSchemaValid(status *v1beta1.OutboxRelayStatus) {
 	s.setHealth(status, v1beta1.ConditionSchemaValid, s.schemaHealthWithAdvice(), problem.Schema, reason, message)
 }
 
-// missingIndexes says which needed indexes the relays lack, or returns "". Earlier relays report
-// no names.
+// missingIndexes says which needed indexes the relays lack, or returns "".
 func (s *relayScope) missingIndexes() string {
 	if !slices.ContainsFunc(s.observation.Findings(), problem.Code.IsAboutNeededIndex) {
 		return ""

@@ -33,7 +33,7 @@ func (s *relayScope) ownershipHealth() fleetHealth {
 		} else if s.isInHandover() {
 			h.code = problem.RelaysOfBefore
 		} else if name := valueOf(s.observation.Ownership(h.code).OtherFleet); strings.Contains(name, "/") {
-			// Only namespace/name identifies a fleet. Relays of an earlier version give their pod's name.
+			// Any other name would be shown as that of an OutboxRelay in this namespace.
 			h.details = []string{name}
 		}
 	case problem.DestinationProtected:
@@ -96,7 +96,7 @@ func ownershipMessage(spec *v1beta1.OutboxRelaySpec, h fleetHealth) string {
 
 func (s *relayScope) refusalMessage() string {
 	refusal := s.observation.Ownership(problem.DestinationProtected).Refusal
-	return remedies.Refusal(&s.relay.Spec, client.ObjectKeyFromObject(s.relay).String(), refusal)
+	return remedies.Refusal(&s.relay.Spec, refusal)
 }
 
 func (s *relayScope) setTableOwned(status *v1beta1.OutboxRelayStatus) {
@@ -114,7 +114,7 @@ func (s *relayScope) setTableOwned(status *v1beta1.OutboxRelayStatus) {
 		set(metav1.ConditionFalse, string(h.code), ownershipMessage(spec, h))
 	case spec.Database.Pooling == v1beta1.PoolingTransaction && isUnprotected:
 		set(metav1.ConditionUnknown, conditions.ReasonDestinationUnprotected,
-			"the destination of "+table+" is not protected: "+s.protectionAdvice())
+			"the destination of "+table+" is not protected: "+protectionAdvice)
 	case spec.Database.Pooling == v1beta1.PoolingTransaction:
 		set(metav1.ConditionUnknown, conditions.ReasonNotProven, "relays cannot lock "+table+
 			" through a pooler in transaction mode: make sure that no other fleet uses it")
@@ -127,18 +127,16 @@ func (s *relayScope) setTableOwned(status *v1beta1.OutboxRelayStatus) {
 			": delete or suspend that fleet, or correct its table"+s.takeoverNote())
 	case isUnprotected:
 		set(metav1.ConditionTrue, conditions.ReasonDestinationUnprotected,
-			"no other fleet works on "+table+", but its destination is not protected: "+s.protectionAdvice())
+			"no other fleet works on "+table+", but its destination is not protected: "+protectionAdvice)
 	default:
 		set(metav1.ConditionTrue, conditions.ReasonOwned, "no other fleet works on "+table)
 	}
 }
 
 // isProtectionInEffect reports whether the spec asks to protect the destination, and the relays can
-// do so: their version supports it, and they can record the destination in the database.
+// record it in the database.
 func (s *relayScope) isProtectionInEffect() bool {
-	return s.relay.Spec.Destination.IsProtected() &&
-		!s.observation.IgnoresDestination() &&
-		!s.observation.Ownership(problem.OK).CannotRecord
+	return s.relay.Spec.Destination.IsProtected() && !s.observation.Ownership(problem.OK).CannotRecord
 }
 
 func (s *relayScope) takeoverNote() string {
@@ -148,13 +146,8 @@ func (s *relayScope) takeoverNote() string {
 	return "; the destination is not protected, so that fleet will take over when this one stops, even if it has a different topic"
 }
 
-func (s *relayScope) protectionAdvice() string {
-	if s.observation.IgnoresDestination() {
-		return "the relays' image is too old for spec.destination, so update or unset spec.image"
-	}
-	return "the relays cannot write to the table relayfleet_destination; " +
-		"run relayfleet schema apply --role ROLE to create it and grant access"
-}
+const protectionAdvice = "the relays cannot write to the table relayfleet_destination; " +
+	"run relayfleet schema apply --role ROLE to create it and grant access"
 
 // waitsForPreviousRelays reports whether new relays wait for the previous ones to release the
 // table. That is part of a rollout, not an outage: the previous relays still publish.

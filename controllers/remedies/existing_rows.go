@@ -44,7 +44,7 @@ func afterPublishing(spec *v1beta1.OutboxRelaySpec) string {
 	}
 }
 
-// unnamedMarker stands in if an older image reports no name, or if the name was not safe to show.
+// unnamedMarker stands in for a column whose name was not safe to show.
 const unnamedMarker = "an unmapped column"
 
 // markerNames names the columns in details that may mark published rows.

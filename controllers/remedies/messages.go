@@ -171,18 +171,10 @@ func ownerName(details []string) string {
 }
 
 // Refusal returns the message for a fleet that may not use its table, because the table is reserved
-// for another Kafka cluster or topic. fleet is given as namespace/name.
-func Refusal(spec *v1beta1.OutboxRelaySpec, fleet string, r report.Refusal) string {
-	if r.Refusing == nil {
+// for another Kafka cluster or topic.
+func Refusal(spec *v1beta1.OutboxRelaySpec, r report.Refusal) string {
+	if r.Refusing == nil || r.Own == nil {
 		return Message(problem.Ownership.Row(problem.DestinationProtected), spec, nil)
-	}
-	if r.Own == nil { // Older relays do not report their own destination, so use the spec's topic.
-		r.Own = &report.Destination{
-			Fleet:         fleet,
-			Topic:         spec.Topic,
-			TopicColumn:   r.Refusing.TopicColumn,
-			TopicTemplate: r.Refusing.TopicTemplate,
-		}
 	}
 	return r.Cause(TableName(spec)) + "; " + r.Advice("spec.destination.replaces")
 }

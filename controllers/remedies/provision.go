@@ -40,7 +40,7 @@ func Provision(spec *v1beta1.OutboxRelaySpec, f report.ProvisionFailure) Remedy 
 		return failed(problem.NeedsUser,
 			"spec.provision.table.ownerURIFrom and spec.database point to different databases: correct one of them")
 	case f.Code == problem.DestinationProtected && f.Refusing != nil:
-		return Remedy{string(f.Code), problem.NeedsUser, Refusal(spec, "", f.Refusal)} // f.Refusal has the fleet's name.
+		return Remedy{string(f.Code), problem.NeedsUser, Refusal(spec, f.Refusal)}
 	case f.Code == problem.DestinationProtected:
 		return Remedy{string(f.Code), problem.NeedsUser, unconfirmedReplacement(spec, f)}
 	case f.Step == report.StepTopic && f.Code == problem.TopicForbidden:
@@ -73,7 +73,7 @@ func Provision(spec *v1beta1.OutboxRelaySpec, f report.ProvisionFailure) Remedy 
 }
 
 // whyNotCreated explains why the Job could not create the table. details lists the columns in which
-// the mapping differs from its preset. The Job of an older image reports none.
+// the mapping differs from its preset. It is empty if the Job has failed for another cause.
 func whyNotCreated(details []string) string {
 	if len(details) == 0 || slices.Contains(details, problem.DetailJournal) {
 		return "its name must not be taken, and spec.mapping must not change the preset's columns"

@@ -60,16 +60,9 @@ func logCommand(namespace, job, container string) string {
 	return fmt.Sprintf("`kubectl logs -n %s job/%s -c %s`", namespace, job, container)
 }
 
-// execCommand also matches the command of an older operator, which names no container.
-var execCommand = regexp.MustCompile("(`kubectl exec -n [a-z0-9-]+ [a-z0-9][a-z0-9.-]*)(?: -c " + ContainerName + ")?" +
-	"( -- /relayfleet schema (check|suggest) [\\w ./=-]+`)")
+var execCommand = regexp.MustCompile("`kubectl exec -n [a-z0-9-]+ [a-z0-9][a-z0-9.-]* -c " + ContainerName +
+	" -- /relayfleet schema (check|suggest) [\\w ./=-]+`")
 
 // FindExecCommand returns the ExecCommand for schema check or schema suggest in a condition's
 // message, or "". The result contains nothing that a shell would interpret.
-func FindExecCommand(message string) string {
-	parts := execCommand.FindStringSubmatch(message)
-	if parts == nil {
-		return ""
-	}
-	return parts[1] + " -c " + ContainerName + parts[2]
-}
+func FindExecCommand(message string) string { return execCommand.FindString(message) }

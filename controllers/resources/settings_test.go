@@ -53,7 +53,7 @@ func TestOnlyAnotherPartitionerChangesTheSettings(t *testing.T) {
 		require.NoError(t, err)
 		return string(s.Content)
 	}
-	require.NotContains(t, render(""), "partitioner", "a pinned older image would refuse the key")
+	require.NotContains(t, render(""), "partitioner", "writing the default out must not replace the relays")
 	require.Equal(t, render(""), render("Murmur2"))
 	require.Contains(t, render("FNV1a"), "partitioner: FNV1a")
 }

@@ -530,12 +530,15 @@ func TestScaleDownStopsAtRecentPeak(t *testing.T) {
 func TestStartupTimeIsMeasured(t *testing.T) {
 	t.Parallel()
 	slow := fleet{relays: 2, age: 9 * time.Second, arrive: 130, publish: 100, waiting: 300, perRelay: 50, watched: 10 * time.Minute}
-	s, h := slow.atNoon(nil)
+	nowBusy := func(s *Sample, _ *History) {
+		s.Backlog.Busy = &Busy{Total: time.Minute, Longest: 30 * time.Second, Published: 3000}
+	}
+	s, h := slow.atNoon(nowBusy)
 	require.Equal(t, WithinTarget, Decide(noon, policy, s, h).Reason)
 
 	grown := h.Scaled(noon, s, Decision{Desired: 2, Reason: BacklogOverTarget})
 	grown.Starting, grown.LastScale = true, noon.Add(-2*time.Minute)
-	s, h = slow.atNoon(nil)
+	s, h = slow.atNoon(nowBusy)
 	s.Backlog.At = noon.Add(time.Second)
 	grown = Observe(noon.Add(time.Second), policy, s, grown)
 	require.Equal(t, 121*time.Second, grown.StartUp)

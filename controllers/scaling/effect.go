@@ -160,32 +160,12 @@ func (h History) throughput(sample Sample) (rate float64, isKnown bool) {
 	if !h.ratesAreStable(b.At) && b.wasBusy() && sample.Ready != nil {
 		rate = max(rate, b.Busy.perRelay()*float64(min(*sample.Ready, sample.Current)))
 	}
-	if b.Busy == nil {
-		rate = max(rate, h.publishedWhileBehind(sample))
-	}
 	if !h.isSteady(b.At) {
 		return max(rate, h.Measured.Best), h.Measured.For >= unsteadyWindows*rateWindow
-	}
-	if b.Busy == nil { // Without busy time, the rate is too low while it covers the startup of new relays.
-		excludesStartUp := h.wasScaledDown() || h.coversOneSize(b.At.Add(-h.StartUp))
-		return rate, rate > 0 && excludesStartUp
 	}
 	// A high age alone does not prove full load, because rows can be inserted with old timestamps.
 	wasFullyLoaded := b.wasBusy() || h.isLongBehind(b.At)
 	return rate, rate > 0 && wasFullyLoaded
-}
-
-// publishedWhileBehind estimates the events per second since the backlog began, for relays that
-// report no busy time. Their one-minute average also covers the quiet time before the backlog. The
-// result is 0 without a backlog, or if it is older than a minute.
-func (h History) publishedWhileBehind(sample Sample) float64 {
-	b := sample.Backlog
-	next := slices.IndexFunc(h.Points, func(p Point) bool { return p.At.After(h.BehindSince) })
-	if next < 1 || h.isLongBehind(b.At) {
-		return 0
-	}
-	before := h.Points[next-1].Speed * float64(sample.Current)
-	return before + (b.published()-before)*rateWindow.Seconds()/max(b.At.Sub(h.BehindSince), rateWindow/4).Seconds()
 }
 
 // judge evaluates whether the last scale-up or revert changed the throughput. After an ineffective

@@ -106,7 +106,7 @@ func drawRandomHistory(r *rand.Rand) randomHistory {
 		from, short := 500+r.IntN(1200), 10+r.IntN(20)
 		h.gaps = gaps{refusedConnections, [2]int{from, from + r.IntN(600)}, 2*short + 15 + r.IntN(60), short}
 	}
-	h.isOldVersion = oneIn(5)
+	h.hasNoEstimate = oneIn(5)
 	if oneIn(4) {
 		h.noise = make([]float64, historyEnds/30+1)
 		for i := range h.noise {

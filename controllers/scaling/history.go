@@ -286,7 +286,7 @@ func (h History) ageShowsLoad(now time.Time, policy Policy, b *Backlog) bool {
 		return false
 	}
 	isOld := func(p Point) bool { return p.Age > busyAge }
-	return b.Busy == nil || h.heldFor(now, policy, isOld) >= rateWindow
+	return h.heldFor(now, policy, isOld) >= rateWindow
 }
 
 // Scaled records that the decision was applied.

@@ -44,23 +44,21 @@ func (l limits) check(t *testing.T, name string, o outcome) {
 }
 
 // The simulator must reproduce hpa, the results of an autoscaler on the backlog age. Decide has
-// limits of its own, and others with relays that report no busy time.
+// limits of its own.
 var references = []struct {
 	scenario
-	hpa                     outcome
-	limits, withoutBusyTime limits
+	hpa    outcome
+	limits limits
 }{
 	{
 		scenario{name: "step 40 to 200/s for 20 min", arrivals: busy([2]int{600, 1800}), startUp: 20},
 		outcome{3.9, 64, 20, 5, 418, 20},
 		limits{0.8, 215, 8, 1},
-		limits{0.8, 290, 8, 1},
 	},
 	{
 		scenario{name: "burst of 20,000 rows", arrivals: constant(40), burst: map[int]float64{600: 20_000}, startUp: 20},
 		outcome{1.6, 119, 6, 1, 201, 20},
 		limits{2.4, 140, 8, 1},
-		limits{2.4, 210, 8, 1},
 	},
 	{
 		scenario{name: "sine 20 to 180/s in 1 h", arrivals: func(second int) float64 {
@@ -68,48 +66,40 @@ var references = []struct {
 		}, startUp: 20},
 		outcome{11.1, 67, 53, 16, 654, 20},
 		limits{0.5, 255, 8, 2},
-		limits{0.5, 255, 8, 2},
 	},
 	{
 		scenario{name: "noise near capacity", arrivals: func(second int) float64 { return 60 + 80*(noise(second/20)-0.5) }, startUp: 20, relays: 2},
 		outcome{7.9, 48, 37, 17, 231, 5},
-		limits{0.3, 180, 3, 1},
 		limits{0.3, 180, 3, 1},
 	},
 	{
 		scenario{name: "relays need 90 s to start", arrivals: busy([2]int{600, simulatedTime}), startUp: 90},
 		outcome{26.7, 115, 60, 18, 1339, 20},
 		limits{4.0, 450, 7, 1},
-		limits{4.6, 530, 7, 1},
 	},
 	{
 		scenario{name: "broker away for 10 min", arrivals: constant(40), startUp: 20, relays: 2, outage: [2]int{600, 1200}},
 		outcome{9.9, 599, 7, 2, 358, 20},
-		limits{12.9, 145, 7, 1},
 		limits{12.9, 145, 7, 1},
 	},
 	{
 		scenario{name: "3 hot keys, reported", arrivals: busy([2]int{600, 1800}), startUp: 20, keys: 3, keysReported: true},
 		outcome{29.5, 456, 7, 1, 734, 20},
 		limits{29.0, 165, 4, 1},
-		limits{29.0, 165, 4, 1},
 	},
 	{
 		scenario{name: "3 hot keys, not reported", arrivals: busy([2]int{600, 1800}), startUp: 20, keys: 3},
 		outcome{29.5, 456, 7, 1, 734, 20},
 		limits{29.2, 250, 8, 1},
-		limits{29.2, 290, 8, 1},
 	},
 	{
 		scenario{name: "database at its limit, worse beyond 4", arrivals: busy([2]int{600, 1800}), startUp: 20, capacity: 150, knee: 4},
 		outcome{79, 1878, 5, 0, 1582, 20},
 		limits{30.6, 260, 8, 1},
-		limits{30.6, 295, 8, 1},
 	},
 	{
 		scenario{name: "8 relays, load for 1", arrivals: constant(40), startUp: 20, relays: 8},
 		outcome{0, 1, 1, 0, 92, 8},
-		limits{0, 240, 7, 0},
 		limits{0, 240, 7, 0},
 	},
 }
@@ -128,8 +118,6 @@ func TestSimulation(t *testing.T) {
 			require.InDelta(t, p.hpa.figures()[i], figure, max(0.5, 0.05*figure), "%s: figure %d of the simulator", p.name, i)
 		}
 		p.limits.check(t, p.name, ours)
-		p.isOldVersion = true
-		p.withoutBusyTime.check(t, p.name+", without busy time", simulate(p.scenario, newRelayfleet()))
 	}
 	t.Log(table)
 	page, err := os.ReadFile("../../docs/contributing/scaling-simulation.md")

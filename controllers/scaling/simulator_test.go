@@ -50,8 +50,8 @@ type scenario struct {
 	backdated func(second int) float64
 	// uncounted is the span in which the server's counter of inserts stands still.
 	uncounted [2]int
-	// isOldVersion makes the relays report neither busy time nor an estimate.
-	isOldVersion bool
+	// hasNoEstimate makes the query fail that estimates a backlog above the count limit.
+	hasNoEstimate bool
 	// hasSlowBatches makes each batch take slowBatch seconds, so that relays report busy time at any
 	// load.
 	hasSlowBatches bool
@@ -263,14 +263,12 @@ func (sim *simulator) sample() Sample {
 		s.Backlog.OldestEligibleAge += slowBatch * time.Second
 		s.Backlog.Eligible += int64(slowBatch * lastMinute(sim.published) / 60)
 	}
-	if !sim.isOldVersion {
-		s.Backlog.Busy = &Busy{
-			Total: time.Duration(lastMinute(sim.relaysBusy)) * time.Second, Longest: time.Duration(lastMinute(sim.busy)) * time.Second,
-			Published: int64(lastMinute(sim.publishedBusy)),
-		}
-		if s.Backlog.Capped { // An estimate is off by a few percent.
-			s.Backlog.Estimated = int64(float64(waits) * (0.97 + 0.06*noise(sim.second)))
-		}
+	s.Backlog.Busy = &Busy{
+		Total: time.Duration(lastMinute(sim.relaysBusy)) * time.Second, Longest: time.Duration(lastMinute(sim.busy)) * time.Second,
+		Published: int64(lastMinute(sim.publishedBusy)),
+	}
+	if s.Backlog.Capped && !sim.hasNoEstimate { // An estimate is off by a few percent.
+		s.Backlog.Estimated = int64(float64(waits) * (0.97 + 0.06*noise(sim.second)))
 	}
 	if sim.keysReported {
 		s.Backlog.ActiveKeys = new(int64(sim.keys))

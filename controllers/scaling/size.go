@@ -135,8 +135,8 @@ func (b *Backlog) measuredRows() *float64 {
 	return new(float64(max(0, b.Eligible, b.Estimated)))
 }
 
-// waiting returns the backlog in rows. Relays of earlier versions make no estimate above the count
-// limit. For them it adds inserts to the previous count and subtracts published events.
+// waiting returns the backlog in rows. Above the count limit, a relay sends no estimate if that
+// query fails. Then waiting adds inserts to the previous count and subtracts published events.
 func (b *Backlog) waiting(policy Policy, before Count) float64 {
 	if measured := b.measuredRows(); measured != nil {
 		return *measured

@@ -206,7 +206,6 @@ func TestRestartDoesNotUndoAStepThatHelped(t *testing.T) {
 	t.Parallel()
 	for _, s := range []scenario{
 		{arrivals: constant(600), burst: map[int]float64{100: 20_000}},
-		{arrivals: constant(600), burst: map[int]float64{100: 20_000}, isOldVersion: true},
 		{arrivals: constant(4), burst: map[int]float64{100: 20_000, storyStart + 1: 600_000}},
 	} {
 		s.perRelay, s.slow = linkRate, [2]int{storyStart, simulatedTime}
@@ -340,14 +339,4 @@ func TestBacklogsAfterSilentOutagesMakeNoBaseline(t *testing.T) {
 			assert.False(t, sizes[i-2] < sizes[i-1] && sizes[i-1] < sizes[i], "%.0f events a second: %v", calm, sizes)
 		}
 	}
-}
-
-// The rate of relays without busy time covers a minute, of which they were idle for most.
-func TestShortBacklogDoesNotLowerTheCapacity(t *testing.T) {
-	t.Parallel()
-	f := fleet{relays: 8, arrive: 10, publish: 10, perRelay: 50, watched: 10 * time.Minute}
-	_, h := f.atNoon(func(s *Sample, _ *History) {
-		s.Backlog.OldestEligibleAge, s.Backlog.Eligible, s.Backlog.PublishedPerMinute = 10*time.Second, 3000, new(int64(4500))
-	})
-	assert.InDelta(t, 50, h.PerRelay, 0.01)
 }

@@ -31,6 +31,7 @@ func TestRefusedFleetIsToldWhatToWrite(t *testing.T) {
 	pod := f.pod(o, func(r *report.Report) {
 		r.State, r.Table = report.Waiting, report.Health{Code: problem.DestinationProtected}
 		r.Ownership.Refusing = &report.Destination{Fleet: "shop/orders", ClusterID: "abc", Topic: "pay", TopicColumn: "topic", TopicTemplate: "line\nbreak"}
+		r.Ownership.Own = &report.Destination{Fleet: "staging/orders", ClusterID: "abc", Topic: "orders.events", TopicColumn: "topic"}
 	})
 	f.startOperator()
 	f.markDeployed(0)
@@ -76,8 +77,6 @@ func TestOwnerWarnsOfARivalAndOfMissingProtection(t *testing.T) {
 
 	f.setReport(o, pod, func(r *report.Report) { r.Ownership.CannotRecord = true })
 	f.waitForText(v1beta1.ConditionTableOwned, conditions.ReasonDestinationUnprotected, "schema apply")
-	f.setReport(o, pod, func(r *report.Report) { r.Ownership = nil })
-	f.waitForText(v1beta1.ConditionTableOwned, conditions.ReasonDestinationUnprotected, "image is too old")
 	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Destination.Protect = new(false) })
 	f.waitFor(v1beta1.ConditionTableOwned, metav1.ConditionTrue, conditions.ReasonOwned)
 }

@@ -73,5 +73,5 @@ func TestOnlyLogLevelDebugReplacesTheRelays(t *testing.T) {
 	f.edit("orders", func(s *v1beta1.OutboxRelaySpec) { s.LogLevel = v1beta1.LogDebug })
 	after := f.deployment().Spec.Template
 	require.Equal(t, append(before.Spec.Containers[0].Args, "--verbose"), after.Spec.Containers[0].Args)
-	require.Equal(t, before.Spec.Volumes, after.Spec.Volumes, "the same settings, which an older image can read")
+	require.Equal(t, before.Spec.Volumes, after.Spec.Volumes, "the same settings")
 }

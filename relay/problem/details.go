@@ -58,8 +58,7 @@ const (
 	DetailConstraint = "constraint"
 	// DetailClock: the broker refuses the timestamps of records.
 	DetailClock = "clock"
-	// DetailTwoClusters marks a BrokerFailed whose addresses lead to two Kafka clusters. It is not
-	// a code of its own, because an older operator would treat an unknown code as Unchecked.
+	// DetailTwoClusters marks a BrokerFailed whose addresses lead to two Kafka clusters.
 	DetailTwoClusters = "twoClusters"
 	// DetailDiskFull marks a DatabaseFailed whose cause is a full disk or a used-up quota.
 	DetailDiskFull = "diskFull"

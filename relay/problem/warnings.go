@@ -305,8 +305,8 @@ var RelaysPoll = define("RelaysPoll", Row{
 		"relays connect through a Unix socket, the notification queue is filling up, or a writer's role has a `lock_timeout`.",
 })
 
-// VacuumTruncates says that autovacuum may truncate a table. It is only an Info finding, so that a
-// table from an earlier version causes no warning.
+// VacuumTruncates says that autovacuum may truncate a table. It is only an Info finding, because
+// that is PostgreSQL's default, which a table made with the user's own DDL has.
 var VacuumTruncates = define("VacuumTruncates", Row{
 	Dependency: Schema, Severity: Info,
 	Meaning: "The table, a partition, `relayfleet_journal` or `relayfleet_crashes` lacks `vacuum_truncate = false`, " +

@@ -17,8 +17,7 @@ type Ownership struct {
 	// CannotRecord is set if destination.protect is on, but the relay cannot write to the table
 	// relayfleet_destination.
 	CannotRecord bool `json:"cannotRecord,omitempty"`
-	// Cluster is the Kafka cluster to which the relay may publish. Older relays omit it, and
-	// Disagreeing too.
+	// Cluster is the Kafka cluster to which the relay may publish.
 	Cluster Cluster `json:"cluster,omitzero"`
 	// Disagreeing is set while the brokers' addresses lead to two different Kafka clusters. It
 	// names one broker of each.
@@ -55,7 +54,7 @@ type Destination struct {
 type Refusal struct {
 	Refusing *Destination `json:"refusing,omitempty"`
 	// Own is the destination of the refused fleet. Its ClusterID is empty until the broker has
-	// named it. Earlier versions do not report Own.
+	// named it.
 	Own *Destination `json:"own,omitempty"`
 }
 

@@ -43,7 +43,7 @@ type Report struct {
 	// accept. It is set only in the state Refusing.
 	Refused []string `json:"refused,omitempty"`
 	// IsSpare is set while the relay is on standby and owns no shard, because another relay handles
-	// the load alone. Older relays never set it.
+	// the load alone.
 	IsSpare bool `json:"spare,omitempty"`
 
 	Database Health `json:"database"`
@@ -53,7 +53,7 @@ type Report struct {
 	// that identifies the owning fleet (settings.Fleet.Tag), in hexadecimal.
 	Table Health `json:"table"`
 
-	// Ownership describes competing fleets and the recorded destination. Older relays omit it.
+	// Ownership describes competing fleets and the recorded destination.
 	Ownership *Ownership `json:"ownership,omitempty"`
 
 	// SchemaRegistry is the registry's health, or nil if the relay uses none.
@@ -66,7 +66,7 @@ type Report struct {
 	// failed to open a new one, for a reason other than its credentials.
 	NewConnections *Health `json:"newConnections,omitempty"`
 
-	// Publishing says whether the fleet makes progress. Older relays omit it.
+	// Publishing says whether the fleet makes progress.
 	Publishing Publishing `json:"publishing,omitzero"`
 
 	// Partitions is how many partitions the fleet's topic has; 0: unknown, or the
@@ -93,7 +93,7 @@ type Report struct {
 	Replay *Replay `json:"replay,omitempty"`
 	// Rates counts only this relay's work. The operator adds up the rates of a fleet's relays.
 	Rates Rates `json:"rates"`
-	// Busy measures the relay's throughput under full load. Older relays omit it.
+	// Busy measures the relay's throughput under full load.
 	Busy *Busy `json:"busy,omitempty"`
 	// Latencies are this relay's own, of the last minute.
 	Latencies Latencies `json:"latencies"`

@@ -27,7 +27,7 @@ type FailedEvent struct {
 	Error        string     `json:"error,omitempty"`
 	PayloadBytes *int64     `json:"payloadBytes,omitempty"`
 	// Blocked counts the later events with the same key that wait behind this one, up to
-	// CountLimit. An older relay leaves it out.
+	// CountLimit.
 	Blocked *int64 `json:"blocked,omitempty"`
 }
 

@@ -40,16 +40,7 @@ func (c *Cluster) Scope(ctx context.Context) (scope Scope, err error) {
 	if err != nil {
 		return Scope{}, c.Explain(err)
 	}
-	scope.Notes = append(scope.Notes, c.VersionNotes(ctx)...)
 	return scope, nil
-}
-
-// VersionNotes warns of CRDs that are older than the plugin.
-func (c *Cluster) VersionNotes(ctx context.Context) []string {
-	if c.hasOlderCRDs(ctx) {
-		return []string{"The cluster's CRDs are older than this tool, so some figures are missing. Upgrade the operator."}
-	}
-	return nil
 }
 
 func (c *Cluster) tryList(ctx context.Context, namespace string) error {
@@ -88,19 +79,6 @@ func (c *Cluster) visibleNamespaces(ctx context.Context) ([]string, error) {
 		return nil, errNoVisibleNamespace
 	}
 	return names, nil
-}
-
-// newestSchemaField is the newest CRD field that the plugin needs, as it appears in the API
-// server's OpenAPI document.
-const newestSchemaField = `"blockedBy":{`
-
-// hasOlderCRDs reports whether the cluster's CRDs lack newestSchemaField, or false if that is
-// unknown. It reads the OpenAPI document, because most users may not read CRDs.
-func (c *Cluster) hasOlderCRDs(ctx context.Context) bool {
-	document, err := c.Kubernetes.Discovery().RESTClient().Get().AbsPath("/openapi/v3/apis", v1beta1.GroupVersion.String()).
-		SetHeader("Accept", "application/json").DoRaw(ctx)
-	hasSchema := err == nil && strings.Contains(string(document), `"observedGeneration"`)
-	return hasSchema && !strings.Contains(string(document), newestSchemaField)
 }
 
 // List reads the fleets of a scope that match the Selector.

@@ -32,20 +32,6 @@ const (
 // States lists all states, the worst first.
 var States = conditions.States
 
-// ScriptState returns the value of the field "state" in JSON and YAML output. For compatibility
-// with scripts, it differs from the displayed state in two cases: Publishing becomes Healthy, and
-// any state with the reason EventsFailed becomes FailedEvents.
-func ScriptState(state State, reason string) State {
-	switch {
-	case state == Publishing:
-		return "Healthy"
-	case reason == conditions.ReasonEventsFailed:
-		return FailedEvents
-	default:
-		return state
-	}
-}
-
 // Problem is a condition that is not healthy, in plain text.
 type Problem struct {
 	State State `json:"state"`

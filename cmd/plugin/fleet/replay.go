@@ -18,30 +18,18 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
-	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
 // Repair describes an OutboxReplay to create. Put the end of the time range in
-// Selection.FailedBefore, never in Selection.Until.
+// Selection.Until, never in Selection.FailedBefore.
 type Repair struct {
 	Selection                      v1beta1.ReplaySelection
 	Reason                         string
 	Discard, Republish, MarkFailed bool
 }
 
-// endingAt returns s with the end of its time range set. It uses the newer field until only where
-// the CRD requires it, so that other selections work with an older operator too.
-func endingAt(s v1beta1.ReplaySelection, end metav1.Time) v1beta1.ReplaySelection {
-	s.FailedBefore = end
-	if len(s.Topics) > 0 || !s.Since.IsZero() {
-		s.FailedBefore, s.Until = metav1.Time{}, end
-	}
-	return s
-}
-
 // StartDryRun creates an OutboxReplay that only counts the selected events. It records the user's
-// Kubernetes user name as the requester. If Selection.FailedBefore is not set, the time range ends
-// now.
+// Kubernetes user name as the requester. If Selection.Until is not set, the time range ends now.
 func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair Repair) (*v1beta1.OutboxReplay, error) {
 	relay, err := c.Get(ctx, key)
 	if err != nil {
@@ -64,15 +52,13 @@ func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair 
 		},
 	}
 	replay.Annotations = map[string]string{countedIn: tableIdentity(relay)}
-	end := repair.Selection.FailedBefore
-	if end.IsZero() {
-		end, err = c.nextSecond(ctx, replay.DeepCopy())
+	if repair.Selection.Until.IsZero() {
+		replay.Spec.Selection.Until, err = c.nextSecond(ctx, replay.DeepCopy())
 		if err != nil {
 			return nil, err
 		}
 	}
-	replay.Spec.Selection = endingAt(repair.Selection, end)
-	// Strict, because an older CRD would drop the field discard, and so turn a discard into a replay.
+	// Strict, because a CRD that lacks a field would drop it, and so change what the replay does.
 	return replay, c.Explain(c.Client.Create(ctx, replay, client.FieldValidation(metav1.FieldValidationStrict)))
 }
 
@@ -80,7 +66,7 @@ func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair 
 // It reads the time from a dry-run create, and rounds it up to include the events of the current
 // second. A time in the future is safe, because the replay waits until it has passed.
 func (c *Cluster) nextSecond(ctx context.Context, probe *v1beta1.OutboxReplay) (metav1.Time, error) {
-	probe.Spec.Selection, probe.Spec.MarkFailed = v1beta1.ReplaySelection{FailedBefore: metav1.Now()}, false
+	probe.Spec.Selection, probe.Spec.MarkFailed = v1beta1.ReplaySelection{Until: metav1.Now()}, false
 	err := c.Client.Create(ctx, probe, client.DryRunAll)
 	return metav1.NewTime(probe.CreationTimestamp.Add(time.Second)), c.Explain(err)
 }
@@ -118,9 +104,6 @@ func (c *Cluster) Execute(ctx context.Context, key client.ObjectKey) error {
 	}
 	if replay.Annotations[countedIn] != tableIdentity(relay) {
 		return ErrFleetChanged
-	}
-	if replay.Spec.Discard && replay.Status.Request != resources.ReplayRequest(replay) {
-		return errors.New("the operator is too old to discard events, and would replay them: upgrade the operator")
 	}
 	return c.Explain(c.Client.Patch(ctx, replay, client.RawPatch(types.MergePatchType, []byte(`{"spec": {"execute": true}}`))))
 }
@@ -197,13 +180,6 @@ func SummarizeReplay(replay *v1beta1.OutboxReplay) ReplaySummary {
 	s.Reason, s.Message = ready.Reason, ready.Message
 	if s.Stalled {
 		s.Next = plainText(conditions.ReplayAction(ready.Reason))
-	}
-	operatorMisreadsSpec := func() bool { return status.Request != "" && status.Request != resources.ReplayRequest(replay) }
-	// An operator that is too old to know selection.until sees a selection without an end, and
-	// stalls the replay. It can be recognized by status.request, a hash of the spec as the operator
-	// has read it, which then differs from the hash computed here.
-	if s.Stalled && !spec.Selection.Until.IsZero() && operatorMisreadsSpec() {
-		s.Next = "The operator is too old to select by topic or by a range of time. Upgrade the operator."
 	}
 	return s
 }

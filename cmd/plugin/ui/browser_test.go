@@ -172,7 +172,7 @@ func testReplay(t *testing.T, chromium browser) {
 		replays := replaysOf(t, relay)
 		require.Len(t, replays, 1)
 		require.False(t, replays[0].Spec.Execute)
-		before := replays[0].Spec.Selection.FailedBefore.UTC().Format(time.RFC3339)
+		before := replays[0].Spec.Selection.Until.UTC().Format(time.RFC3339)
 		b.showsCommand(slices.Concat(command, []string{"--failed-before", before, "--execute"}, where)...)
 		return &replays[0]
 	}
@@ -278,7 +278,7 @@ func testLostConnections(t *testing.T, chromium browser) {
 	t.Helper()
 	namespace, s := plugintest.Namespace(t), startSite(t, Options{})
 	plugintest.Fleet(t, namespace, "first", nil)
-	b := chromium.open(t, s, "/?state=Healthy") // A bookmark with the word of the plugin's JSON.
+	b := chromium.open(t, s, "/?state=Publishing")
 	b.expectsFailedRequests = true
 	b.equals(textsOf(fleetNames), "first")
 

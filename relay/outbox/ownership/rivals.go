@@ -26,8 +26,7 @@ func (o *Ownership) showAsRival(ctx context.Context) {
 }
 
 // OtherFleet names another fleet: one that waits for the table if this relay owns it, and otherwise
-// the one that owns it. The name is cut at 52 bytes, and is empty for a fleet that has none. Relays
-// of earlier versions give the name of their pod instead, and do not show that they wait.
+// the one that owns it. The name is cut at 52 bytes, and is empty for a fleet that has none.
 // OtherFleet uses the pool, because a caller of WithSession can keep the ownership session for
 // seconds.
 func (o *Ownership) OtherFleet(ctx context.Context) (name string, exists bool, err error) {

@@ -53,8 +53,8 @@ type Config struct {
 	Check func(context.Context) error
 }
 
-// FilterTerms are the filter's part of a config hash. There are none without a filter, as in
-// earlier releases.
+// FilterTerms are the filter's part of a config hash. There are none without a filter, because
+// stored claim tokens hold the hash, which must keep its value.
 func FilterTerms(m outbox.Mapping) []string {
 	if m.Filter.Column == "" {
 		return nil

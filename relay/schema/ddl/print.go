@@ -219,8 +219,8 @@ func OwnTable(table outbox.Table) string {
 	return renderFile(strings.TrimPrefix(table.Name, "relayfleet_")+".sql", values)
 }
 
-// WakeTrigger returns the DDL that creates the wake-up trigger, or replaces that of an earlier
-// version. The trigger calls only built-in functions, because pg_dump --table would leave out a
+// WakeTrigger returns the DDL that creates the wake-up trigger, or replaces an outdated
+// one. The trigger calls only built-in functions, because pg_dump --table would leave out a
 // function of ours.
 func WakeTrigger(table outbox.Table) string {
 	return renderFile("wake.sql", facts.Fragments{"Table": table.SQL(), "TableName": literal(table.SQL())})

@@ -56,8 +56,8 @@ func (f Facts) IsUnused() bool {
 	return f.Adoption.State == "" && !f.IsServed() && !f.IsOfEarlierVersion()
 }
 
-// IsOfEarlierVersion says whether the table was set up by an older Relayfleet, which did not record
-// that relays use a table. Such a table is assumed to be in use, so that an upgrade does not block
+// IsOfEarlierVersion says whether the crash table has the stored format that does not record that
+// relays use an outbox. Such an outbox is assumed to be in use, so that the check does not block
 // its fleet, even if a restore has reset the index statistics that IsServed reads.
 func (f Facts) IsOfEarlierVersion() bool {
 	hasOldCrashTable := f.Crashes().Exists && !f.Crashes().RecordsAdoption

@@ -188,7 +188,7 @@ func (f Facts) isCompanionInRows(i, claims Index, m Mark) bool {
 	return isOfFailed
 }
 
-// isByKey says whether the index orders the rows of each key. Earlier versions indexed the key
+// isByKey says whether the index orders the rows of each key. A stored index may be on the key
 // itself, under a name with that suffix.
 func (f Facts) isByKey(i Index, suffix string) bool {
 	if len(i.Keys) != 2 || !slices.Contains(outbox.SupportedTypes("sequence"), f.Layout.Columns[unquote(i.Keys[1])].Type) {

@@ -40,7 +40,7 @@ func (f Facts) Index(name string) Index {
 }
 
 // IndexByDefaultName looks up an index by a name that sqlstore.IndexName has generated. It also
-// tries the name that earlier versions used, which cut a long table name to 54 bytes and added no
+// tries the other name that a stored index may have: a long table name cut to 54 bytes, with no
 // hash.
 func (f Facts) IndexByDefaultName(name string) Index {
 	const earlierLength = 54
@@ -124,7 +124,7 @@ func isEquivalent(ctx context.Context, db *Session, f Facts, i Index, w sqlstore
 }
 
 // mayServe says whether i is a valid B-tree whose first keys have the sort order of d. Further keys
-// do no harm, and indexes of older versions end in a text id.
+// do no harm, and a stored index may end in a text id.
 func (i Index) mayServe(d indexDefinition) bool {
 	return i.Valid && i.Method == "btree" && slices.Equal(i.Options[:min(len(i.Options), len(d.options))], d.options)
 }

@@ -29,11 +29,10 @@ type OwnTableState struct {
 	Exists                                       bool `db:"-"`
 	OID                                          uint32
 	MayUseSchema, Granted, RowSecurity, Unlogged bool
-	// RecordsAdoption is false for a crash table from an earlier version, which did not record
-	// there that relays use an outbox; see Adoption.
+	// RecordsAdoption is false for a crash table whose stored format does not record
+	// that relays use an outbox; see Adoption.
 	RecordsAdoption bool
-	// KeepsRows says that the audit table can store discarded rows, which that of an earlier
-	// version cannot.
+	// KeepsRows says that the audit table has the column discarded_row.
 	KeepsRows                    bool
 	MayAlter, TruncatesByDefault bool
 }

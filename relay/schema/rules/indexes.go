@@ -90,7 +90,7 @@ func OutdatedIndexes(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 
 // KeyLength warns of indexes on the unhashed event key, which make inserts of long keys fail. The
 // fix has two steps, each a finding: schema apply builds indexes on the key's hash, and the user
-// drops the old ones once no older relay needs them.
+// then drops those on the key itself.
 func KeyLength(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	limiting, err := limitingIndexes(ctx, db, f)
 	if len(limiting) == 0 {

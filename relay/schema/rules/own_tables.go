@@ -45,8 +45,7 @@ func Journal(f facts.Facts) []Finding {
 }
 
 // SecondJournal warns of a journal beside the one that relays use, even if it has no records of
-// this outbox. Relays could switch to it: earlier versions choose a journal by its schema, and a
-// change of grants makes any relay choose anew.
+// this outbox. Relays could switch to it, because a change of grants makes them choose anew.
 func SecondJournal(f facts.Facts) []Finding {
 	second := f.Related.SecondJournal
 	if !second.Exists {

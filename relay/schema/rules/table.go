@@ -161,8 +161,8 @@ func Autovacuum(f facts.Facts) []Finding {
 	}}
 }
 
-// Truncation suggests turning vacuum_truncate off. It does not warn, because tables of earlier
-// versions work well without that. Of the relays' own tables, only the journal and the crash table
+// Truncation suggests turning vacuum_truncate off. It does not warn, because relays work well
+// with PostgreSQL's default. Of the relays' own tables, only the journal and the crash table
 // gather enough dead rows to be truncated.
 func Truncation(f facts.Facts) []Finding {
 	var statements []string

@@ -14,8 +14,8 @@ const (
 	// Without this, the share of a frozen relay would stay without an owner, because that relay still
 	// holds its member lock.
 	adoptAfter = time.Second
-	// readOwnersEvery is how often a member reads pg_locks without any sign of change. A relay of an
-	// earlier release does not take the asking lock when it joins, so this bounds its wait for shards.
+	// readOwnersEvery is how often a member reads pg_locks without any sign of change. It is a safety
+	// net: if a member misses a newcomer's asking lock, this bounds the newcomer's wait for shards.
 	readOwnersEvery = 2 * time.Minute
 	// handoverWait is how long a relay that is no member any more waits for another to ask for its
 	// shards.
@@ -27,7 +27,7 @@ const (
 	// A relay that does not have all shards watches for the death of the other relays. It looks more
 	// often while the table is active, because events would then be waiting.
 	activeBalanceEvery, idleBalanceEvery = 125 * time.Millisecond, 500 * time.Millisecond
-	// A relay that has all shards, and is enough, only has to notice a newcomer of an earlier release.
+	// A relay that has all shards, and is enough, only has to show that it lives and notice newcomers.
 	soloBalanceEvery = 1500 * time.Millisecond
 	// While shards change hands, their events wait for the next balance, so balances follow each other
 	// quickly. They do so only for quickHandoverFor: a handover that takes longer is waiting for a

@@ -1,6 +1,6 @@
 -- Reads the state of the trigger relayfleet_wake, whether the role could create it, and what keeps
--- relays from using it; see wake_trigger. A missing table has oid 0. The trigger of an earlier
--- version is outdated: it calls a function of its own. with_lock_timeout lists the writers whose
+-- relays from using it; see wake_trigger. A missing table has oid 0. A stored trigger is
+-- outdated if it calls a function of its own. with_lock_timeout lists the writers whose
 -- sessions begin with a lock_timeout, by a setting of their role or of the database.
 /* relayfleet:check_wake_trigger */
 SELECT t.oid IS NOT NULL AS exists,

@@ -18,8 +18,7 @@ const FIRST_ROWS = 100;
 const keyOf = (fleet) => `${fleet.namespace}/${fleet.name}`;
 
 export function Overview({ filters, parts }) {
-  const { namespace, only, name = "" } = filters;
-  const state = filters.state === "Healthy" ? "Publishing" : filters.state; // A bookmark may have the word of the plugin's JSON.
+  const { namespace, state, only, name = "" } = filters;
   const all = parts.order.map((key) => parts[key]);
   const inNamespace = all.filter((fleet) => !namespace || fleet.namespace === namespace);
   const matching = inNamespace.filter((fleet) =>
