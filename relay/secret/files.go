@@ -1,12 +1,13 @@
 package secret
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
-	"unicode/utf16"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
@@ -72,13 +73,6 @@ func readText(setting, path string) (string, error) {
 // WithoutByteOrderMark removes the mark that editors on Windows put in front of a text. It also
 // decodes the UTF-16 that a redirection in Windows PowerShell writes.
 func WithoutByteOrderMark(text string) string {
-	wide, isUTF16 := strings.CutPrefix(text, "\xFF\xFE")
-	if !isUTF16 {
-		return strings.TrimPrefix(text, "\uFEFF")
-	}
-	data, units := []byte(wide), make([]uint16, len(wide)/2)
-	for i := range units {
-		units[i] = binary.LittleEndian.Uint16(data[2*i:])
-	}
-	return string(utf16.Decode(units))
+	text, _, _ = transform.String(unicode.BOMOverride(transform.Nop), text) // Its decoders replace what they cannot read.
+	return text
 }

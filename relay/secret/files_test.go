@@ -8,6 +8,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/text/encoding/unicode"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -31,6 +32,10 @@ func TestEveryKindOfFileIsReadAsEditorsSaveIt(t *testing.T) {
 		"unchanged":       func(text string) string { return text },
 		"byte order mark": func(text string) string { return "\uFEFF" + text + "\r\n" },
 		"UTF-16":          func(text string) string { return asUTF16(text + "\r\n") },
+		"UTF-16, big-endian": func(text string) string {
+			wide, _ := unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewEncoder().String(text)
+			return wide
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := func(text string) string { return write(t, filepath.Join(t.TempDir(), "file"), save(text)) }
