@@ -155,6 +155,7 @@ linters:
             - github.com/google/uuid
             - github.com/jackc/pgx
             - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/job
             - github.com/relayfleet/relayfleet/relay/outbox
             - github.com/relayfleet/relayfleet/relay/postgres
             - github.com/relayfleet/relayfleet/relay/problem
@@ -186,6 +187,7 @@ linters:
             - golang.org/x/sys/unix
             - github.com/relayfleet/relayfleet/relay/address
             - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/job
             - github.com/relayfleet/relayfleet/relay/publish/wire
             - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/report
@@ -225,6 +227,7 @@ linters:
             - k8s.io/apimachinery
             - k8s.io/api/core/v1
             - k8s.io/client-go/applyconfigurations
+            - k8s.io/utils/ptr
             - sigs.k8s.io/structured-merge-diff
             - github.com/relayfleet/relayfleet/api
     errcheck:

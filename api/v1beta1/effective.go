@@ -3,6 +3,8 @@ package v1beta1
 import (
 	"cmp"
 	"strings"
+
+	"k8s.io/utils/ptr"
 )
 
 const (
@@ -39,7 +41,7 @@ func (s *OutboxRelaySpec) EffectiveTopic() string {
 
 // EffectiveLeaseDurationSeconds is LeaseDurationSeconds, or its default.
 func (s *OutboxRelaySpec) EffectiveLeaseDurationSeconds() int32 {
-	return orDefault(s.LeaseDurationSeconds, defaultLeaseDurationSeconds)
+	return cmp.Or(s.LeaseDurationSeconds, defaultLeaseDurationSeconds)
 }
 
 // ByShard says whether relays claim shards instead of rows: the table has no status column.
@@ -68,30 +70,16 @@ func isUnmapped(column *Name) bool { return column != nil && *column == "" }
 func (s Scaling) Effective() EffectiveScaling {
 	e := EffectiveScaling{
 		Mode:                    cmp.Or(s.Mode, ScalingAuto),
-		MinReplicas:             orDefault(s.MinReplicas, defaultMinReplicas),
-		MaxReplicas:             orDefault(s.MaxReplicas, defaultMaxReplicas),
-		TargetBacklogAgeSeconds: orDefault(s.TargetBacklogAgeSeconds, defaultTargetAgeSeconds),
-		CatchUpSeconds:          orDefault(s.CatchUpSeconds, defaultCatchUpSeconds),
-		UtilizationPercent:      orDefault(s.UtilizationPercent, defaultUtilizationPercent),
-		ScaleUpWindowSeconds:    valueOr(s.ScaleUpWindowSeconds, defaultUpWindowSeconds),
-		ScaleDownWindowSeconds:  orDefault(s.ScaleDownWindowSeconds, defaultDownWindowSeconds),
-		CooldownSeconds:         valueOr(s.CooldownSeconds, defaultCooldownSeconds),
+		MinReplicas:             cmp.Or(s.MinReplicas, defaultMinReplicas),
+		MaxReplicas:             cmp.Or(s.MaxReplicas, defaultMaxReplicas),
+		TargetBacklogAgeSeconds: cmp.Or(s.TargetBacklogAgeSeconds, defaultTargetAgeSeconds),
+		CatchUpSeconds:          cmp.Or(s.CatchUpSeconds, defaultCatchUpSeconds),
+		UtilizationPercent:      cmp.Or(s.UtilizationPercent, defaultUtilizationPercent),
+		ScaleUpWindowSeconds:    ptr.Deref(s.ScaleUpWindowSeconds, defaultUpWindowSeconds),
+		ScaleDownWindowSeconds:  cmp.Or(s.ScaleDownWindowSeconds, defaultDownWindowSeconds),
+		CooldownSeconds:         ptr.Deref(s.CooldownSeconds, defaultCooldownSeconds),
 		OnIneffectiveScaleUp:    cmp.Or(s.OnIneffectiveScaleUp, IneffectiveRevert),
 	}
 	e.MaxReplicas = max(e.MaxReplicas, e.MinReplicas)
 	return e
-}
-
-func orDefault(value, fallback int32) int32 {
-	if value == 0 {
-		return fallback
-	}
-	return value
-}
-
-func valueOr(value *int32, fallback int32) int32 {
-	if value == nil {
-		return fallback
-	}
-	return *value
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
@@ -190,7 +191,7 @@ func (d *delivery) prepareRetries(ctx context.Context, s *session, failed []fail
 		renew = renew || wire.Classify(f.err).NewProducerID
 		maxFailures = max(maxFailures, f.queue.failures)
 	}
-	if len(retries) == 0 || sleep(ctx, backoff(maxFailures)) != nil {
+	if len(retries) == 0 || job.SleepExactly(ctx, backoff(maxFailures)) != nil {
 		return
 	}
 	d.refreshTopics(ctx, s, retries)
@@ -293,16 +294,4 @@ const (
 
 func backoff(failed int) time.Duration {
 	return min(minBackoff<<min(max(failed-1, 0), 10), maxBackoff)
-}
-
-// sleep waits for d, or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return ctx.Err()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

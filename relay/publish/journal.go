@@ -10,6 +10,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
@@ -262,7 +263,7 @@ func (s *session) nextEpoch(ctx context.Context) error {
 	// An epoch must not be used before the id has reached that age. The wait is capped at one turn,
 	// because a longer one only means that the database's clock has stepped back.
 	if wait := time.Until(s.producerSince.Add(time.Duration(next) * epochTick)); wait > 0 {
-		if err := sleep(ctx, min(wait, epochsPerTurn*epochTick)); err != nil {
+		if err := job.SleepExactly(ctx, min(wait, epochsPerTurn*epochTick)); err != nil {
 			return wire.Unsent(wire.ErrTimeout)
 		}
 	}

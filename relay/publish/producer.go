@@ -11,6 +11,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
@@ -295,7 +296,7 @@ func (p *Producer) EnsureTopic(ctx context.Context, topic NewTopic) (created boo
 		return false, err
 	}
 	for failed := 1; ; failed++ {
-		if p.Probe(ctx) == nil || sleep(ctx, backoff(failed)) != nil {
+		if p.Probe(ctx) == nil || job.SleepExactly(ctx, backoff(failed)) != nil {
 			return created, nil // The topic exists; a slow election is left to the circuit breaker.
 		}
 	}

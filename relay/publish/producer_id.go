@@ -12,6 +12,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
@@ -76,7 +77,7 @@ func (s *session) initProducerID(ctx context.Context, topics ...string) error {
 		if err == nil {
 			return nil
 		}
-		if !wire.IsTemporary(err) || sleep(ctx, backoff(failed)) != nil {
+		if !wire.IsTemporary(err) || job.SleepExactly(ctx, backoff(failed)) != nil {
 			return fmt.Errorf("request a producer id: %w", err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -104,19 +105,10 @@ func (c *Checker) Watch(ctx context.Context, interval time.Duration) (Report, er
 	if err != nil || interval <= 0 {
 		return found, err
 	}
-	if err := sleep(ctx, interval); err != nil {
+	if err := job.SleepExactly(ctx, interval); err != nil {
 		return found, checkError(err)
 	}
 	return c.CheckAll(ctx)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }
 
 // CheckPreset fails with PresetMismatch if the table was made for claims by shard and the settings

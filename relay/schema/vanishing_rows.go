@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/schema/rules"
 )
@@ -46,7 +47,7 @@ func (c *Checker) runAll(ctx context.Context, caller facts.Caller) (Report, erro
 	if current := c.interval.Load(); err != nil || current == nil || current.suspectedAt.IsZero() {
 		return found, err
 	}
-	if err := sleep(ctx, c.claimsDelay); err != nil {
+	if err := job.SleepExactly(ctx, c.claimsDelay); err != nil {
 		return Report{}, err
 	}
 	return c.run(ctx, caller, c.checkAll)
