@@ -6,7 +6,8 @@ import (
 	"io"
 	"strings"
 	"unicode"
-	"unicode/utf16"
+
+	"github.com/relayfleet/relayfleet/cmd/escape"
 )
 
 // printable replaces unprintable characters, so that table data cannot control the terminal.
@@ -19,26 +20,16 @@ func printable(s string) string {
 	}, s)
 }
 
-// writeEscapedJSON writes indented JSON, and escapes the characters that printable replaces. The
-// encoder would leave some of them as they are, such as U+009B and a right-to-left override.
+// writeEscapedJSON writes indented JSON in which table data cannot control the terminal.
 func writeEscapedJSON(w io.Writer, value any) error {
-	var encoded, escaped strings.Builder
+	var encoded strings.Builder
 	encoder := json.NewEncoder(&encoded)
 	encoder.SetIndent("", "  ")
 	encoder.SetEscapeHTML(false)
 	if err := encoder.Encode(value); err != nil {
 		return err
 	}
-	for _, r := range encoded.String() {
-		if r == '\n' || unicode.IsPrint(r) {
-			escaped.WriteRune(r)
-			continue
-		}
-		for _, unit := range utf16.AppendRune(nil, r) {
-			fmt.Fprintf(&escaped, `\u%04x`, unit)
-		}
-	}
-	_, err := io.WriteString(w, escaped.String())
+	_, err := io.WriteString(w, escape.JSON(encoded.String(), false))
 	return err
 }
 

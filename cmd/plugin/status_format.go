@@ -8,12 +8,13 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf16"
 
+	"golang.org/x/text/language"
+	"golang.org/x/text/message"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/yaml"
 
+	"github.com/relayfleet/relayfleet/cmd/escape"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -25,10 +26,7 @@ func countFigure(count, limit *int64) string {
 	if count == nil {
 		return unknownFigure
 	}
-	text := strconv.FormatInt(*count, 10)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
+	text := message.NewPrinter(language.English).Sprint(*count)
 	hasReachedCountLimit := limit != nil && *limit > 0 && *count >= *limit
 	if hasReachedCountLimit {
 		text += "+"
@@ -102,46 +100,20 @@ func writeDocument(w io.Writer, format string, value any) error {
 	if err != nil {
 		return err
 	}
-	document := string(data) + "\n"
+	document := escape.JSON(string(data)+"\n", format != "json")
 	if format == "json" {
-		_, err = io.WriteString(w, escapeHidden(document, jsonEscape))
+		_, err = io.WriteString(w, document)
 		return err
 	}
-	document = escapeHidden(document, yamlEscape)
 	data, err = yaml.JSONToYAML([]byte(document))
 	if err != nil {
 		return err
 	}
 	// The YAML library does not escape Unicode's bidirectional marks. If its output has any, print
 	// the escaped JSON instead, which is valid YAML too.
-	if !bytes.ContainsFunc(data, isHidden) {
+	if !bytes.ContainsFunc(data, escape.IsHidden) {
 		document = string(data)
 	}
 	_, err = io.WriteString(w, document)
 	return err
-}
-
-// isHidden reports whether r is an invisible character that JSON need not escape, but that can
-// affect a terminal, such as a right-to-left override.
-func isHidden(r rune) bool { return r > '~' && !unicode.IsGraphic(r) }
-
-func escapeHidden(document string, escape func(rune) string) string {
-	var text strings.Builder
-	for _, r := range document {
-		if isHidden(r) {
-			text.WriteString(escape(r))
-		} else {
-			text.WriteRune(r)
-		}
-	}
-	return text.String()
-}
-
-func yamlEscape(r rune) string { return fmt.Sprintf(`\U%08x`, r) }
-
-func jsonEscape(r rune) string {
-	if high, low := utf16.EncodeRune(r); r > 0xffff {
-		return fmt.Sprintf(`\u%04x\u%04x`, high, low)
-	}
-	return fmt.Sprintf(`\u%04x`, r)
 }
