@@ -2,7 +2,6 @@ package settings
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -28,39 +27,13 @@ func Refused(data []byte) UnsupportedSettings {
 	if yaml.Unmarshal(data, &tree) != nil {
 		return r
 	}
-	r.Keys = unknownKeys(tree, func(below map[string]any) map[string]any { return below })
-	if len(r.Keys) == 0 {
-		// Report only keys that the file sets. The others are invalid only as a consequence.
-		r.Keys = slices.DeleteFunc(known.withDefaults().invalidKeys(), func(path string) bool { return !isSet(tree, path) })
+	err := decode(data, new(Settings))
+	if err == nil {
+		err = known.withDefaults().validate()
 	}
+	// Report only keys that the file sets. The others are invalid only as a consequence.
+	r.Keys = slices.DeleteFunc(keysOf(err), func(path string) bool { return !isSet(tree, path) })
 	return r
-}
-
-// unknownKeys returns the paths of the deepest keys in tree that do not decode, by trying each key
-// alone. place nests a subtree under its parent keys, so that it forms a whole settings file.
-func unknownKeys(tree map[string]any, place func(map[string]any) map[string]any) (keys []string) {
-	for _, key := range slices.Sorted(maps.Keys(tree)) {
-		here := func(value any) map[string]any { return place(map[string]any{key: value}) }
-		if isKnown(here(tree[key])) {
-			continue
-		}
-		var deeper []string
-		if below, isMap := tree[key].(map[string]any); isMap && isKnown(here(map[string]any{})) {
-			deeper = unknownKeys(below, func(part map[string]any) map[string]any { return here(part) })
-		}
-		if len(deeper) == 0 {
-			keys = append(keys, key)
-		}
-		for _, path := range deeper {
-			keys = append(keys, key+"."+path)
-		}
-	}
-	return keys
-}
-
-func isKnown(file map[string]any) bool {
-	data, err := yaml.Marshal(file)
-	return err == nil && yaml.UnmarshalStrict(data, new(Settings)) == nil
 }
 
 // Sets says whether the file has the key with that path.
@@ -78,15 +51,18 @@ func isSet(tree map[string]any, path string) bool {
 	return set && !isDeeper
 }
 
-func (s Settings) invalidKeys() (paths []string) {
-	joined, isJoined := s.validate().(interface{ Unwrap() []error })
+// keysOf returns the paths of joined problems. A problem within a list counts for the whole list.
+func keysOf(err error) (paths []string) {
+	joined, isJoined := err.(interface{ Unwrap() []error })
 	if !isJoined {
 		return nil
 	}
 	for _, err := range joined.Unwrap() {
-		if p, ok := errors.AsType[*problem](err); ok && !slices.Contains(paths, p.path) {
-			paths = append(paths, p.path)
+		if p, ok := errors.AsType[*problem](err); ok {
+			path, _, _ := strings.Cut(p.path, "[")
+			paths = append(paths, path)
 		}
 	}
-	return paths
+	slices.Sort(paths)
+	return slices.Compact(paths)
 }

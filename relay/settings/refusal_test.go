@@ -24,6 +24,7 @@ kafka: {bootstrapServers: ["kafka:9092"]}
 		"a key":             {"shards: 3", []string{"shards"}},
 		"a key below":       {"ordering: {mode: Key, shards: 3}", []string{"ordering.shards"}},
 		"a type":            {"batchSize: {rows: 3}", []string{"batchSize"}},
+		"a key in a list":   {"mapping: {headers: [{name: a, b: c}, {name: d, b: c}]}", []string{"mapping.headers"}},
 		"several":           {"shards: 3\nretry: {jitter: {percent: 3}}\nbatchSize: 7", []string{"retry.jitter", "shards"}},
 		"a value":           {"mapping: {preset: Newest}", []string{"mapping.preset"}},
 		"a bound":           {"batchSize: 20000", []string{"batchSize"}},
