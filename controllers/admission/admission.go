@@ -42,14 +42,14 @@ func (d document) check(ctx context.Context, kinds []kind) (valid []string, err 
 	}
 	objects, err := d.objects()
 	if err != nil {
-		return nil, cmp.Or(d.WithFileLines(settings.CheckSpaces(d.Text)), fmt.Errorf("the document at line %d: %w", d.Line, err))
+		return nil, d.Locate(cmp.Or(settings.CheckSpaces(d.Text), err))
 	}
 	objects = slices.DeleteFunc(objects, isOfAnotherKind)
 	if len(objects) == 0 {
 		return nil, nil
 	}
 	if err := settings.CheckSpaces(d.Text); err != nil {
-		return nil, d.WithFileLines(err) // Bad white space would cause misleading follow-up errors.
+		return nil, d.Locate(err) // Bad white space would cause misleading follow-up errors.
 	}
 	duplicates := d.duplicateKeys()
 	problems := []error{duplicates}

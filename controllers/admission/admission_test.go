@@ -55,7 +55,7 @@ func TestAllProblemsAreNamedAtOnce(t *testing.T) {
 	require.Equal(t, []string{"OutboxRelay orders"}, valid)
 	lines := strings.Split(err.Error(), "\n")
 	require.Len(t, lines, 5, err.Error())
-	require.Contains(t, lines[0], `line 25: mapping key "topic" already defined at line 20`)
+	require.Contains(t, lines[0], `line 12, counting from there: invalid YAML: line 14: mapping key "topic" already defined at line 9`)
 	require.Equal(t, "OutboxRelay shop/bad: spec.batchSize: must be of type integer", lines[1])
 	require.Equal(t, "OutboxRelay shop/bad: spec.leaseDurationSeconds: should be greater than or equal to 5", lines[2])
 	require.Regexp(t, "^OutboxRelay shop/bad: spec.wakeUp.*channel", lines[3])
@@ -80,15 +80,17 @@ func TestMistakesAreNamedWithoutValues(t *testing.T) {
 	const uri = "postgres://app:made-up-word@db/shop"
 	for file, want := range map[string]string{
 		configMap:             "has no OutboxRelay",
-		fleet + "---\n" + uri: "the document at line 12: write a mapping",
-		fleet + "---\n" + changed("orders\nspec", "[\nspec"):          "the document at line 12: invalid YAML: line 1",
-		changed("name: orders", "labels: {version: 1}"):               "metadata.labels: has a number instead of a string",
-		fleet + "---\n" + fleet + configMap:                           "--- missing",
+		fleet + "---\n" + uri: "the document at line 12, counting from there: write a mapping",
+		fleet + "---\n" + changed("orders\nspec", "[\nspec"): "the document at line 12, counting from there: invalid YAML: line ",
+		changed("name: orders", "labels: {version: 1}"):      "metadata.labels: has a number instead of a string",
+		fleet + "---\n" + fleet + configMap:                  "--- missing",
+		"{\n\t\"a\": \"" + uri + "\"\n\t\"b\": 1\n}":         "invalid YAML: line 2",
+		"{}\n{}\n" + uri:                                              "invalid YAML",
 		changed("v1beta1", "v1"):                                      "apiVersion: write outbox.relayfleet.io/v1beta1",
 		changed("outbox.relayfleet.io", "relayfleet.io"):              "apiVersion: write",
 		changed("OutboxRelay", "Outboxrelay"):                         "kind: write OutboxRelay",
 		changed("  topic", "\ttopic"):                                 "line 7: has a tab",
-		fleet + "---\n" + changed("  topic", "\u00a0 topic"):          "line 19: has a no-break space",
+		fleet + "---\n" + changed("  topic", "\u00a0 topic"):          "line 12, counting from there: line 8: has a no-break space",
 		changed("public.outbox", "public.outbox\u00a0"):               "line 6: has a no-break space",
 		changed("{secretKeyRef: {name: db, key: uri}}", uri):          "spec.database.uriFrom: must be of type object",
 		changed("uriFrom: ", "host: "+uri+"\n    #"):                  "spec.database.host: ",

@@ -2,14 +2,13 @@ package settings
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
+	"strings"
 
 	yamlv2 "go.yaml.in/yaml/v2"
 )
@@ -54,24 +53,19 @@ func CheckOneDocument(file []byte) error {
 	}
 }
 
-// Document is one YAML or JSON value of a file.
+// Document is one YAML document of a file, or a sequence of JSON values such as jq prints.
 type Document struct {
 	// Line is the line of the file at which Text begins.
 	Line int
 	Text []byte
 }
 
-var lineNumber = regexp.MustCompile(`\bline \d+`)
-
-// WithFileLines turns the line numbers in an error about Text into those of the file.
-func (d Document) WithFileLines(err error) error {
-	if err == nil {
-		return nil
+// Locate adds the document's place to an error whose line numbers count from the start of Text.
+func (d Document) Locate(err error) error {
+	if err == nil || d.Line == 1 {
+		return err
 	}
-	return errors.New(lineNumber.ReplaceAllStringFunc(err.Error(), func(match string) string {
-		line, _ := strconv.Atoi(match[len("line "):])
-		return fmt.Sprint("line ", d.Line-1+line)
-	}))
+	return fmt.Errorf("the document at line %d, counting from there: %w", d.Line, err)
 }
 
 // CheckOneObject returns an error if the document joins an OutboxRelay or OutboxReplay with another
@@ -106,46 +100,15 @@ func valuesOf(object yamlv2.MapSlice, key string) (values []any) {
 	return values
 }
 
-// SplitDocuments returns the documents of a file of manifests.
-func SplitDocuments(file []byte) []Document {
-	starts := jsonStarts(file)
-	if starts == nil {
-		starts = yamlStarts(file)
-	}
-	var documents []Document
+var separator = regexp.MustCompile(`(?m)^---([ \t\r]|#.*|$)`)
+
+// SplitDocuments returns the documents of a file of manifests. A YAML decoder would not return
+// their text, in which the callers look for repeated keys and wrong spaces.
+func SplitDocuments(file []byte) (documents []Document) {
 	line := 1
-	for i, end := range append(starts[1:], len(file)) {
-		text := file[starts[i]:end]
-		if bytes.HasPrefix(text, []byte("---#")) {
-			text = text[len("---"):] // kubectl splits here, but a YAML parser needs a space before the comment.
-		}
-		documents = append(documents, Document{line, text})
-		line += bytes.Count(text, []byte("\n"))
+	for _, text := range separator.Split(string(file), -1) {
+		documents = append(documents, Document{line, []byte(text)})
+		line += strings.Count(text, "\n")
 	}
 	return documents
-}
-
-var separator = regexp.MustCompile(`(?m)^---(\s|#|$)`)
-
-func yamlStarts(file []byte) []int {
-	starts := []int{0}
-	for _, match := range separator.FindAllIndex(file, -1) {
-		starts = append(starts, match[0])
-	}
-	return starts
-}
-
-// jsonStarts returns the offset of each JSON value. The result is nil unless the file is a sequence
-// of JSON values, such as jq prints.
-func jsonStarts(file []byte) (starts []int) {
-	decoder := json.NewDecoder(bytes.NewReader(file))
-	for {
-		var value json.RawMessage
-		if err := decoder.Decode(&value); errors.Is(err, io.EOF) {
-			return starts
-		} else if err != nil {
-			return nil
-		}
-		starts = append(starts, int(decoder.InputOffset())-len(value))
-	}
 }

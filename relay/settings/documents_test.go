@@ -12,7 +12,7 @@ func TestDocumentsTogetherAreNoLargerThanTheirFile(t *testing.T) {
 	for _, d := range SplitDocuments([]byte(file)) {
 		size += len(d.Text)
 	}
-	require.Equal(t, len(file), size)
+	require.LessOrEqual(t, size, len(file))
 }
 
 func TestReadFileStopsAtTheLimit(t *testing.T) {

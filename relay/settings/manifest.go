@@ -80,6 +80,9 @@ func findManifest(file []byte, fleet Fleet) (manifest, error) {
 		if err := d.CheckOneObject(); err != nil {
 			return manifest{}, err
 		}
+		if CheckOneDocument(d.Text) != nil {
+			return manifest{}, fmt.Errorf("the document at line %d has text after its first object: put --- between objects", d.Line)
+		}
 		var m manifest
 		err := yaml.Unmarshal(d.Text, &m)
 		relays := slices.DeleteFunc(append(m.Items, m), func(m manifest) bool { return m.Kind != "OutboxRelay" })
@@ -90,7 +93,7 @@ func findManifest(file []byte, fleet Fleet) (manifest, error) {
 			_, err = yaml.YAMLToJSONStrict(d.Text)
 		}
 		if err != nil {
-			return m, d.WithFileLines(cmp.Or(CheckSpaces(d.Text), SyntaxError(err)))
+			return m, d.Locate(cmp.Or(CheckSpaces(d.Text), SyntaxError(err)))
 		}
 		found = append(found, relays...)
 	}

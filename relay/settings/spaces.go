@@ -1,95 +1,35 @@
 package settings
 
 import (
-	"errors"
 	"fmt"
-	"slices"
+	"regexp"
 	"strings"
-	"unicode"
 
 	"sigs.k8s.io/yaml"
 )
 
-const (
-	// maxLinesTried limits the lines that CheckSpaces tests, because it parses the file for each.
-	maxLinesTried = 200
-	maxLinesNamed = 10
+const specialSpaces = `[\x{a0}\x{2000}-\x{200b}\x{202f}\x{3000}]`
+
+var (
+	specialSpace = regexp.MustCompile(specialSpaces)
+	// prose matches where a special space may be intended: in quotes, comments and between words.
+	prose = regexp.MustCompile(`"[^"]*"|'[^']*'|#.*|([\pL\pN]` + specialSpaces + `)+[\pL\pN]`)
+	// tabError matches the parser's errors for a tab. Tabs are valid in JSON and in a block of text.
+	tabError = regexp.MustCompile(`cannot start any token|a tab character`)
 )
 
-// CheckSpaces returns an error for each line of a YAML document in which a tab, a no-break space or
-// the like parses differently from a plain space. It allows them in comments, in quotes and between
-// the words of a value.
+// CheckSpaces names the first line of a YAML document that has a tab or a no-break space in place
+// of a plain space. The parser seldom names the former, and reads the latter as part of a word.
 func CheckSpaces(data []byte) error {
-	written, plain := string(data), strings.Map(plainSpace, string(data))
-	if !strings.ContainsFunc(written, isOddSpace) {
-		return nil
-	}
-	got, parses := meaning(written)
-	want, plainParses := meaning(plain)
-	if got == want {
-		return nil
-	}
-	// If plain spaces would break a valid document, a special space may be intended, as after a
-	// colon within a value. Then report only those in indentation, where they are never intended.
-	onlyIndentation := parses && !plainParses
-	var found []error
-	plainLines, tried := strings.Split(plain, "\n"), 0
-	for i, line := range strings.Split(written, "\n") {
-		odd := strings.IndexFunc(line, isOddSpace)
-		if odd < 0 {
-			continue
+	_, err := yaml.YAMLToJSON(data)
+	refusesTabs := err != nil && tabError.MatchString(err.Error())
+	for i, line := range strings.Split(string(data), "\n") {
+		if refusesTabs && strings.HasPrefix(strings.TrimLeft(line, " -"), "\t") {
+			return fmt.Errorf("line %d: has a tab: write plain spaces", i+1)
 		}
-		isInIndentation := strings.TrimSpace(line[:odd]) == ""
-		if onlyIndentation && !isInIndentation {
-			continue
-		}
-		tried++
-		hasParsedEnough := tried > maxLinesTried || tried*len(data) > maxFileBytes
-		if hasParsedEnough || len(found) == maxLinesNamed {
-			return errors.Join(append(found, fmt.Errorf("line %d and later lines have more tabs or special spaces", i+1))...)
-		}
-		lines := slices.Clone(plainLines)
-		lines[i] = line
-		if got, _ := meaning(strings.Join(lines, "\n")); got != want {
-			found = append(found, fmt.Errorf("line %d: has %s: write plain spaces", i+1, spaceName([]rune(line[odd:])[0])))
+		if space := specialSpace.FindString(prose.ReplaceAllString(line, "")); space != "" {
+			return fmt.Errorf("line %d: has a no-break space or the like (%U): write plain spaces", i+1, []rune(space)[0])
 		}
 	}
-	return errors.Join(found...)
-}
-
-// meaning returns a form in which two YAML documents can be compared: JSON with all special spaces
-// replaced by plain ones, or the parser's error.
-func meaning(document string) (text string, parses bool) {
-	data, err := yaml.YAMLToJSON([]byte(document))
-	if err != nil {
-		return err.Error(), false
-	}
-	return strings.Map(plainSpace, strings.ReplaceAll(string(data), `\t`, " ")), true
-}
-
-const zeroWidthSpace = '\u200b'
-
-func isOddSpace(r rune) bool {
-	if r == ' ' {
-		return false
-	}
-	return r == '\t' || r == zeroWidthSpace || unicode.Is(unicode.Zs, r)
-}
-
-func plainSpace(r rune) rune {
-	if isOddSpace(r) {
-		return ' '
-	}
-	return r
-}
-
-func spaceName(r rune) string {
-	switch r {
-	case '\t':
-		return "a tab"
-	case '\u00a0', '\u202f':
-		return fmt.Sprintf("a no-break space (%U)", r)
-	default:
-		return fmt.Sprintf("a special space (%U)", r)
-	}
+	return nil
 }
