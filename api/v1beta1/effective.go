@@ -31,7 +31,8 @@ func (s *OutboxRelaySpec) EffectiveTable() TableReference {
 	return TableReference{Schema: defaultSchema, Name: s.Table}
 }
 
-// EffectiveTopic is Topic, or else a template without a column. It is empty if only rows name topics.
+// EffectiveTopic is Topic, or else a template without a column. It is empty if only rows name
+// topics.
 func (s *OutboxRelaySpec) EffectiveTopic() string {
 	if s.Topic == "" && s.TopicFrom != nil && !strings.Contains(s.TopicFrom.Template, "{") {
 		return s.TopicFrom.Template

@@ -59,7 +59,8 @@ type SchemaRegistry struct {
 	AvroInput string `json:"avroInput,omitempty"`
 }
 
-// Encoding selects the converters of Kafka Connect whose bytes keys and values get. NULL stays NULL.
+// Encoding selects the converters of Kafka Connect whose bytes keys and values get. NULL stays
+// NULL.
 type Encoding struct {
 	// key is Plain (StringConverter), JSON or JSONWithSchema (JsonConverter without and with
 	// schemas), or Avro (version 1 of the subject TOPIC-key, unless schemaRegistry.versions pins

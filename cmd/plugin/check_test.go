@@ -124,7 +124,7 @@ func TestCheckReportsAllProblemsAtOnce(t *testing.T) {
 	}
 	for _, want := range []string{
 		`API server: unknown field "spec.bachSize"`, "API server: spec.leaseDurationSeconds", "relay: leaseDurationSeconds", "API server: spec.batchSize",
-		"apiVersion must be", "not-yet/orders is valid", "namespace not-yet does not exist yet", "in namespace default instead",
+		"apiVersion: write outbox.relayfleet.io/v1beta1", "not-yet/orders is valid", "namespace not-yet does not exist yet", "in namespace default instead",
 	} {
 		require.Contains(t, stdout, want)
 	}
@@ -163,7 +163,7 @@ func TestCheckValidatesAChangeOfAnExistingFleet(t *testing.T) {
 
 func TestCheckNamesTheValuesThatANewFleetWouldLose(t *testing.T) {
 	namespace, kubeconfig := plugintest.Namespace(t), plugintest.Kubeconfig(t, "admin", "system:masters")
-	plugintest.Fleet(t, namespace, "orders", nil)
+	plugintest.Fleet(t, namespace, "orders", func(r *v1beta1.OutboxRelay) { r.Spec.Kafka.Compression = "LZ4" })
 	sample := ordersSampleIn(t, namespace)
 	stdout, err := checkInput(t, kubeconfig, sample)
 	require.NoError(t, err)

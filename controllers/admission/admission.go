@@ -83,8 +83,8 @@ func (d document) describe(object *unstructured.Unstructured) string {
 	return object.GetKind() + " " + strings.TrimPrefix(object.GetNamespace()+"/"+object.GetName(), "/")
 }
 
-// checkObject returns the problems of one object. After a wrong apiVersion, it checks the rest as if
-// that were corrected.
+// checkObject returns the problems of one object. After a wrong apiVersion, it checks the rest as
+// if that were corrected.
 func checkObject(ctx context.Context, kinds []kind, object *unstructured.Unstructured) (problems []string) {
 	if err := settings.CheckAPIVersion(object.GetAPIVersion(), object.GetKind()); err != nil {
 		problems = append(problems, err.Error())

@@ -8,10 +8,11 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// The operator detects a user's changes by hashes of the spec, which it stores in the Deployment and
-// in the status. A fleet that is stored as v1alpha1 may lack mapping.preset and kafka.compression,
-// and so may its hashes, although the API server fills both in when it reads the fleet. That must
-// not look like a change, which would bypass the upgrade queue or run the provisioning Job again.
+// The operator detects a user's changes by hashes of the spec, which it stores in the Deployment
+// and in the status. A fleet that is stored as v1alpha1 may lack mapping.preset and
+// kafka.compression, and so may its hashes, although the API server fills both in when it reads the
+// fleet. That must not look like a change, which would bypass the upgrade queue or run the
+// provisioning Job again.
 
 // podSpecHash is the hash of the part of the spec that affects pods.
 func podSpecHash(spec *v1beta1.OutboxRelaySpec, stored string) (string, error) {

@@ -22,8 +22,11 @@ func TestStaleDeploymentIsNotQueuedAgain(t *testing.T) {
 	noFleets := func(context.Context) ([]types.NamespacedName, error) { return nil, nil }
 	r := &reconciler{upgrades: upgrades.NewQueue(1, noFleets)}
 	relay := &v1beta1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders"}}
+	spec, err := podSpecHash(&relay.Spec, "")
+	require.NoError(t, err)
 	stale := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Generation: 1}, Spec: appsv1.DeploymentSpec{Replicas: new(int32(1))},
+		ObjectMeta: metav1.ObjectMeta{Generation: 1, Annotations: map[string]string{annotationSpec: spec}},
+		Spec:       appsv1.DeploymentSpec{Replicas: new(int32(1))},
 	}
 	state := &relayState{}
 	turn := func(at time.Time) (bool, string) {

@@ -76,6 +76,7 @@ func TestFleetObjectsMatchGoldenFiles(t *testing.T) {
 		"mutual-tls": func(r *v1beta1.OutboxRelay) {
 			r.Spec.Database.TLS.ClientCertificateFrom = clientCertificateIn("orders-db", "", "")
 			r.Spec.Database.Pooling = v1beta1.PoolingTransaction
+			r.Spec.Mapping.Preset, r.Spec.Ordering.Mode = v1beta1.PresetRelayfleet, v1beta1.OrderingNone
 			r.Spec.Kafka.TLS = &v1beta1.KafkaTLS{ClientCertificateFrom: clientCertificateIn("orders", "user.crt", "user.key")}
 		},
 		"oauth": func(r *v1beta1.OutboxRelay) {

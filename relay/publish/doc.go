@@ -48,9 +48,9 @@
 // one, and begins anew after a timeout. Relays need not agree, because each measures its own share
 // of the link.
 //
-// The window always limits the rounds, which costs a new relay two round trips. It limits the claims
-// of package pipeline only for 30 s after the link has held a round up, because many claims put
-// little on the link: their events are refused, or shrink when they are encoded.
+// The window always limits the rounds, which costs a new relay two round trips. It limits the
+// claims of package pipeline only for 30 s after the link has held a round up, because many claims
+// put little on the link: their events are refused, or shrink when they are encoded.
 //
 // So when a link turns out to be narrow, the batches in flight are too large. A round that could be
 // smaller is cut short if some of it is unsent after ten seconds, and its chunks are retried in

@@ -135,8 +135,8 @@ func (p *pace) add(r *request, got wire.Reply, isAccepted bool) {
 	}
 }
 
-// fitFirstChunks splits each queue's first chunk if it exceeds the round. A chunk that may have been
-// appended must not change, or the broker could not deduplicate it.
+// fitFirstChunks splits each queue's first chunk if it exceeds the round. A chunk that may have
+// been appended must not change, or the broker could not deduplicate it.
 func (d *delivery) fitFirstChunks(roundBytes int) {
 	for _, q := range d.queues {
 		if c := q.chunks[0]; c.size > roundBytes && len(c.events) > 1 && !c.mayBeAppended {

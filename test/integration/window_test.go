@@ -14,8 +14,8 @@ import (
 
 // In these tests the link is wide, so nothing may wait for the window.
 
-// requireFullBatches requires that a new relay has needed few batches for the 2,000 rows of the test.
-// Claims of 64 KiB would need 125.
+// requireFullBatches requires that a new relay has needed few batches for the 2,000 rows of the
+// test. Claims of 64 KiB would need 125.
 func (r *relay) requireFullBatches() {
 	r.f.t.Helper()
 	r.await("batches", func(c report.Report) bool { return c.Rates.Batches > 0 })

@@ -41,8 +41,8 @@ type Config struct {
 	// UsesSpares lets one relay keep all shards while it keeps up. Otherwise relays always divide
 	// them.
 	UsesSpares bool
-	// Link returns the state of the link to the brokers, so that a relay whose own link is too slow can
-	// leave its shards to the others. Outpaced is told when it does. Set both or neither.
+	// Link returns the state of the link to the brokers, so that a relay whose own link is too slow
+	// can leave its shards to the others. Outpaced is told when it does. Set both or neither.
 	Link     func() event.Link
 	Outpaced func()
 	// QueueOwnershipCheck queues the check that this fleet still owns the table, ahead of each claim

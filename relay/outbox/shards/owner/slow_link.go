@@ -15,8 +15,8 @@ import (
 
 const (
 	compareLinksEvery = time.Second
-	// outpacedFor is how long other relays must have done better, because a single small batch is quick
-	// on any link.
+	// outpacedFor is how long other relays must have done better, because a single small batch is
+	// quick on any link.
 	outpacedFor = 10 * time.Second
 )
 
