@@ -186,7 +186,7 @@ func withoutRulesOfColumn(t *testing.T, column string) (restore func()) {
 		require.NoError(t, admin.Get(context.Background(), client.ObjectKey{Name: "outboxrelays.outbox.relayfleet.io"}, crd))
 		versions, _, err := unstructured.NestedSlice(crd.Object, "spec", "versions")
 		require.NoError(t, err)
-		schema, found, err := unstructured.NestedFieldNoCopy(versions[0].(map[string]any), "schema", "openAPIV3Schema", "properties",
+		schema, found, err := unstructured.NestedFieldNoCopy(versions[1].(map[string]any), "schema", "openAPIV3Schema", "properties",
 			"spec", "properties", "mapping", "properties", "columns", "properties", column)
 		require.NoError(t, err)
 		require.True(t, found)

@@ -71,7 +71,9 @@ func (f *fixture) storeWithoutDefaults(by metav1.ManagedFieldsOperationType, cha
 	object.SetGeneration(1)
 	object.SetCreationTimestamp(metav1.Now())
 	putInEtcd(f.T, v1beta1.SchemeGroupVersion.Group+"/outboxrelays/"+f.namespace+"/orders", must(json.Marshal(object)))
-	require.Eventually(f, func() bool { return admin.Get(f.Context(), client.ObjectKeyFromObject(object), object) == nil }, waitTimeout, waitInterval)
+	require.Eventually(f, func() bool {
+		return admin.Get(f.Context(), client.ObjectKeyFromObject(object), &v1beta1.OutboxRelay{}) == nil
+	}, waitTimeout, waitInterval)
 }
 
 func (f *fixture) kubectl(input *unstructured.Unstructured, args ...string) string {
