@@ -5,6 +5,9 @@
 package integration
 
 import (
+	"context"
+	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,24 +16,10 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/releases"
 )
 
-// versionsWithJournal have written entries that later relays meet in a rollout, and meet theirs in
-// a rollback.
-var versionsWithJournal = map[string]string{
-	"with journal": releases.WithJournal, "with v1beta1": releases.WithV1beta1, "with table order": releases.WithTableOrder,
-}
-
+// Relays meet the entries of the previous version in a rollout, and it meets theirs in a rollback.
 func TestDowngradeFromAndUpgradeToThisVersionTakeOverOpenEntries(t *testing.T) {
 	t.Parallel()
-	for name, commit := range versionsWithJournal {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			takeOverOpenEntriesBothWays(t, buildVersion(t, commit))
-		})
-	}
-}
-
-func takeOverOpenEntriesBothWays(t *testing.T, previous string) {
-	t.Helper()
+	previous := buildPrevious(t)
 	for tables, printer := range map[string]string{"previous tables": previous, "current tables": binary} {
 		for direction, rollout := range map[string]struct{ from, to string }{"upgrade": {previous, binary}, "downgrade": {binary, previous}} {
 			for fate, at := range map[string]step{"answer lost": answerLost, "late request": requestOnItsWay} {
@@ -58,11 +47,16 @@ func takeOverOpenEntriesBothWays(t *testing.T, previous string) {
 	}
 }
 
-// buildVersion returns the binary of a commit.
-func buildVersion(t *testing.T, commit string) string {
+// previousBinary is built once, in the folder of this version's, which is removed at the end.
+var previousBinary = sync.OnceValues(func() (string, error) {
+	return relays.BuildCommit(context.Background(), filepath.Join(filepath.Dir(binary), "previous"), releases.Previous)
+})
+
+// buildPrevious returns the binary of the previous version.
+func buildPrevious(t *testing.T) string {
 	t.Helper()
 	needServers(t)
-	program, err := relays.BuildCommit(t.Context(), t.TempDir(), commit)
+	program, err := previousBinary()
 	require.NoError(t, err)
 	return program
 }

@@ -13,21 +13,14 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
+// A fleet under load rolls to ExactlyOnce, back, and forward again. The relays without a journal
+// ignore an entry and leave it stale. The broker has the batch of that entry or not.
 func TestSwitchingDeliveryLosesNothingAndKeepsTheOrder(t *testing.T) {
 	t.Parallel()
-	needServers(t)
-	switchDeliveryBothWays(t, binary)
-}
-
-// switchDeliveryBothWays rolls a fleet under load to ExactlyOnce, back, and forward again.
-// plainBinary runs the relays without a journal, which ignore an entry and leave it stale. The
-// broker has the batch of that entry or not.
-func switchDeliveryBothWays(t *testing.T, plainBinary string) {
-	t.Helper()
 	for _, lost := range everyNth(2, []produceFault{responseLost, requestLost}) {
 		t.Run(string(lost), func(t *testing.T) {
 			t.Parallel()
-			s := &deliverySwitch{fleet: newFleet(t), plainBinary: plainBinary, lost: lost}
+			s := &deliverySwitch{fleet: newFleet(t), lost: lost}
 			s.useLongLease()
 			s.consume()
 			endChange := s.Faults.BeginException("delivery changed", s.Name)
@@ -64,8 +57,7 @@ func switchDeliveryBothWays(t *testing.T, plainBinary string) {
 
 type deliverySwitch struct {
 	*fleet
-	plainBinary string
-	lost        produceFault
+	lost produceFault
 }
 
 // journalingRelay has delivery ExactlyOnce. Once isDoomed is set, its produce requests get no
@@ -76,7 +68,7 @@ type journalingRelay struct {
 }
 
 func (s *deliverySwitch) startPlain() *relay {
-	s.Binary, s.Settings.Delivery = s.plainBinary, ""
+	s.Settings.Delivery = ""
 	return s.start()
 }
 
@@ -93,7 +85,7 @@ func (s *deliverySwitch) startJournaling() *journalingRelay {
 		<-s.t.Context().Done()
 		return nil, net.ErrClosed
 	})
-	s.Binary, s.Settings.Delivery = binary, settings.ExactlyOnce
+	s.Settings.Delivery = settings.ExactlyOnce
 	r.relay = s.startVia(proxy)
 	return r
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/kafka"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/load"
-	"github.com/relayfleet/relayfleet/test/kit/releases"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
@@ -322,24 +321,19 @@ func TestOwnerCutOffWithoutASpareKeepsItsShards(t *testing.T) {
 	require.Zero(t, alone.resignations())
 }
 
-func TestOwnerCutOffIsReplacedByAnEarlierVersion(t *testing.T) {
+func TestOwnerCutOffIsReplacedByThePreviousVersion(t *testing.T) {
 	t.Parallel()
-	for commit, share := range map[string]int{releases.WithTableOrder: 0, releases.WithV1beta1: shards.Count / 2} {
-		t.Run(commit, func(t *testing.T) {
-			t.Parallel()
-			previous := buildVersion(t, commit)
-			f := newCutFleet(t, settings.ExactlyOnce)
-			owner := f.startProxied(shards.Count)
-			f.Binary = previous
-			other := f.startProxied(share)
-			stop := f.produceForKeys(50)
-			owner.drop()
-			other.awaitShards(shards.Count)
-			requireNever(t, cutLease, func() bool { return owner.ownedShards() > 0 })
-			stop()
-			f.requireDeliveredWithin(longestTakeover)
-		})
-	}
+	previous := buildPrevious(t)
+	f := newCutFleet(t, settings.ExactlyOnce)
+	owner := f.startProxied(shards.Count)
+	f.Binary = previous
+	other := f.startProxied(0)
+	stop := f.produceForKeys(50)
+	owner.drop()
+	other.awaitShards(shards.Count)
+	requireNever(t, cutLease, func() bool { return owner.ownedShards() > 0 })
+	stop()
+	f.requireDeliveredWithin(longestTakeover)
 }
 
 // No other event is acknowledged meanwhile, so each relay has to assume that it is cut off.

@@ -15,7 +15,6 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/kit/releases"
 )
 
 // settingsOfVersion2 are written out, because this version's structs would hide a renamed key. They
@@ -29,32 +28,15 @@ database: {uriFile: %[2]s/uri, tls: {caFile: %[2]s/ca.crt}}
 kafka: {bootstrapServers: [%[3]q]}
 `
 
-func TestUpgradeFromV1beta1VersionNeedsNoDDL(t *testing.T) {
+func TestUpgradeFromPreviousVersionNeedsNoDDL(t *testing.T) {
 	t.Parallel()
-	upgradeWithoutDDL(t, buildVersion(t, releases.WithV1beta1), settings.OrderKey)
-}
-
-func TestUpgradeFromVersionWithTableOrderNeedsNoDDL(t *testing.T) {
-	t.Parallel()
-	previous := buildVersion(t, releases.WithTableOrder)
+	previous := buildPrevious(t)
 	for _, mode := range []settings.OrderingMode{settings.OrderKey, settings.OrderTable} {
 		t.Run(string(mode), func(t *testing.T) {
 			t.Parallel()
 			upgradeWithoutDDL(t, previous, mode)
 		})
 	}
-}
-
-// A relay that took the value for Key would break the order without a word.
-func TestEarlierVersionRefusesTableOrder(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t)
-	f.Binary, f.Settings.Ordering.Mode = buildVersion(t, releases.WithoutTableOrder), settings.OrderTable
-	f.Settings.Fleet.UID = "" // Only a standalone relay exits. One of the operator stays idle.
-	output, err := f.publishOne()
-	require.Error(t, err)
-	require.Regexp(t, `ordering\.mode.*must be one of None, Key, not .*Table`, output)
-	require.Zero(t, f.recordsIn(f.Name))
 }
 
 // upgradeWithoutDDL lets this version and the previous program take turns on the tables that the

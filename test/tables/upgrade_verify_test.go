@@ -19,7 +19,7 @@ import (
 // The previous version takes the table over, and then the two versions take turns on it.
 func TestUpgradeAndRollbackWhereOldRowsShareANumber(t *testing.T) {
 	buildProgram(t)
-	program, err := relays.BuildCommit(t.Context(), t.TempDir(), releases.WithTableOrder)
+	program, err := relays.BuildCommit(t.Context(), t.TempDir(), releases.Previous)
 	require.NoError(t, err)
 	previous, current := filepath.Dir(program), binDir
 	u := newUser(t)

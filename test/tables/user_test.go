@@ -20,6 +20,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/relays"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
@@ -49,10 +50,15 @@ type user struct {
 
 func newUser(t *testing.T) *user {
 	t.Helper()
+	return newUserOn(t, database.Server(t))
+}
+
+func newUserOn(t *testing.T, server *pgserver.Server) *user {
+	t.Helper()
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders", "outbox.event.order"))
 	require.NoError(t, err)
 	t.Cleanup(broker.Close)
-	d := database.NewEmpty(t, outbox.Table{Schema: "public"})
+	d := database.NewEmptyOn(t, server, outbox.Table{Schema: "public"})
 	return &user{t: t, dir: t.TempDir(), url: d.URI(database.Owner), topic: "orders", db: d.Owner, brokers: broker.ListenAddrs(), role: d.Role, roleURL: d.URI(d.Role)}
 }
 

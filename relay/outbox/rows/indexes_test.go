@@ -28,7 +28,7 @@ func TestIndexesAcceptTheLongestTextID(t *testing.T) {
 	require.Equal(t, event.RowCounts{Sent: 1, Failed: 1}, settled)
 }
 
-// The indexes are those that the build releases.First creates.
+// The indexes are on the key itself, as a stored table may have them.
 func TestIndexesThatEndInATextIDStillServe(t *testing.T) {
 	t.Parallel()
 	d := open(t, "Token", plainTable)

@@ -88,7 +88,7 @@ func TestLongKeysAreOrderedAndHalted(t *testing.T) {
 	require.Equal(t, texts(d.put(t, key+"2", 0)), taken(t, store, event.ClaimRequest{Rows: 10}))
 }
 
-// openPlainKeys has the indexes that the build releases.First creates.
+// openPlainKeys has indexes on the key itself, as a stored table may.
 func openPlainKeys(t *testing.T, o sqlstore.Order) orderedTable {
 	t.Helper()
 	d := orderedTable{open(t, "Relayfleet", plainTable), o}

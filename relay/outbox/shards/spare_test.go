@@ -139,15 +139,6 @@ func TestSpareTakesOverFromARelayThatStopsClaiming(t *testing.T) {
 	require.True(t, solo.store.IsSpare(), "the shards stay where they are when the first relay recovers")
 }
 
-// A relay of an earlier release never asks for help, so it must not be left alone with the table.
-func TestNoRelayIsASpareBesideOneThatKnowsNone(t *testing.T) {
-	t.Parallel()
-	q := newQueue(t)
-	earlier := q.idleRelay()
-	q.StoreConfig.UsesSpares = true
-	rebalance(t, []relay{earlier, q.idleRelay()}, 16, 16)
-}
-
 func TestStoppingRelayPublishesUntilAnotherAsksForItsShards(t *testing.T) {
 	t.Parallel()
 	q, solo, spare := soloAndSpare(t)

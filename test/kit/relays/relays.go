@@ -44,7 +44,8 @@ func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 // BuildCommit unpacks a commit of this repository into dir, builds its binary without the manager,
 // and returns the binary's path.
 func BuildCommit(ctx context.Context, dir, commit string) (string, error) {
-	const script = `git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$2"
+	const script = `mkdir -p "$2"
+		git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$2"
 		go -C "$2" build -buildvcs=false "$3" -o bin/relayfleet .`
 	output, err := exec.CommandContext(ctx, "bash", "-ec", script, "build", commit, dir, WithoutManager).CombinedOutput()
 	if err != nil {
