@@ -93,6 +93,8 @@ func (f storedFormat) open(u *user) {
 	}
 
 	if f.hasOpenEntry {
+		// Relays would otherwise notice a restore, and drop the entry without reading it.
+		u.sql("UPDATE relayfleet_journal SET written_by = pg_current_xact_id()::xid")
 		require.Equal(t, 1, count("relayfleet_journal WHERE entry IS NOT NULL"))
 	}
 	published := []string{"in flight {}", "waiting {}"}
@@ -101,9 +103,9 @@ func (f storedFormat) open(u *user) {
 	}
 	require.Contains(t, u.refused(drain), "FAILED")
 	require.ElementsMatch(t, published, records())
-	if f.hasOpenEntry { // Loading the file is a restore, which puts both events in doubt.
+	if f.hasOpenEntry { // The entry names the id of another topic, so its event is in doubt.
 		require.Zero(t, count("relayfleet_journal WHERE entry IS NOT NULL"))
-		require.Equal(t, 2, database.Query[int](t, u.db, "SELECT sum(in_doubt)::int FROM relayfleet_journal"))
+		require.Equal(t, 1, database.Query[int](t, u.db, "SELECT sum(in_doubt)::int FROM relayfleet_journal"))
 	}
 
 	// The audit table has the hash of the replay with the reason "stored", so that one is done already.
