@@ -108,7 +108,8 @@ func (f storedFormat) open(u *user) {
 		require.Equal(t, 1, database.Query[int](t, u.db, "SELECT sum(in_doubt)::int FROM relayfleet_journal"))
 	}
 
-	// The audit table has the hash of the replay with the reason "stored", so that one is done already.
+	// The audit table has the hash of the replay with the reason "stored", so that one is done
+	// already.
 	const selection = " --config relay.yaml --failed-before 2020-01-03T00:00:00Z --requested-by test --execute --key "
 	const failedAgain = "outbox WHERE key = 'replayed' AND failed_at IS NOT NULL"
 	audited := count("relayfleet_replay")

@@ -5,7 +5,8 @@ package v1beta1
 // EncodingApplyConfiguration represents a declarative configuration of the Encoding type for use
 // with apply.
 //
-// Encoding selects the converters of Kafka Connect whose bytes keys and values get. NULL stays NULL.
+// Encoding selects the converters of Kafka Connect whose bytes keys and values get. NULL stays
+// NULL.
 type EncodingApplyConfiguration struct {
 	// key is Plain (StringConverter), JSON or JSONWithSchema (JsonConverter without and with
 	// schemas), or Avro (version 1 of the subject TOPIC-key, unless schemaRegistry.versions pins
