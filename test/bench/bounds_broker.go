@@ -59,7 +59,8 @@ func publishAll(ctx context.Context, s *services, events []event.Event) error {
 }
 
 func publishInBatches(ctx context.Context, s *services, events []event.Event, size int) error {
-	producer, err := publish.New(publish.Config{Kafka: settings.Kafka{BootstrapServers: s.cluster.Addresses()}, Topic: s.topic})
+	brokers := settings.Kafka{BootstrapServers: s.cluster.Addresses(), Compression: codec}
+	producer, err := publish.New(publish.Config{Kafka: brokers, Topic: s.topic})
 	if err != nil {
 		return err
 	}

@@ -116,6 +116,7 @@ func (s *System) settings(f *Fleet, site *Site) settings.Settings {
 		BootstrapServers: addresses(site.Brokers), TLS: &settings.TLS{CAFile: secret + "/broker-ca.crt"},
 		Authentication: &settings.Authentication{Type: settings.ScramSHA512, Username: brokerUser, PasswordFile: secret + "/password"},
 	}
+	given.Kafka.Compression = f.Settings.Kafka.Compression
 	return given
 }
 
