@@ -127,9 +127,7 @@ type OutboxReplaySpec struct {
 
 // ReplaySelection filters the rows of a replay.
 //
-// A selection with topics or since ends with until instead of failedBefore. An operator or
-// CRD that lacks these fields then refuses the request, because it misses failedBefore,
-// instead of dropping them and selecting more rows.
+// A selection with topics or since ends with until instead of failedBefore.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.failedBefore) != has(self.until)",message="write one of failedBefore and until"
 // +kubebuilder:validation:XValidation:rule="!(has(self.failedBefore) && (has(self.topics) || has(self.since)))",message="with topics or since, write until in place of failedBefore"
