@@ -13,7 +13,7 @@ import (
 )
 
 // TestDocsOfCharts follows the pages on Helm from an empty cluster, with both major versions.
-// TestUpgradeFromFirstVersion runs the adoption.
+// TestUpgradeAndGoBack runs the adoption.
 func TestDocsOfCharts(t *testing.T) {
 	needCluster(t)
 	for _, helm := range []string{"helm", "helm3"} {

@@ -15,11 +15,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/config/install/crd"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/load"
-	"github.com/relayfleet/relayfleet/test/kit/releases"
 )
 
 const (
@@ -90,7 +88,7 @@ func TestGitOps(t *testing.T) {
 		require.NoError(t, testStack.Kubectl.Apply(t.Context(), fmt.Sprintf(databaseSecret, name, s.database.PodURL, s.database.CA)))
 		createOutbox(t, s.pool, "Queue", name)
 	}
-	g.storedFleetsMoveToV1beta1()
+	g.upgradeInEitherOrder()
 	g.wrongTableFailsAndIsCorrected()
 	g.wrongTopicFailsAndRecovers()
 	g.outageIsNoFailure()
@@ -155,52 +153,81 @@ func (g gitOps) stopSyncing() {
 	kubectlOutput(g.t, "delete", "application/argo", "-n", "argocd", "--timeout=2m")
 }
 
-// storedFleetsMoveToV1beta1 lets both tools create a fleet under the CRD of the last release that
-// lacks v1beta1. Then the CRD changes, then only the apiVersion in Git, and then the manifest has
-// the defaults written out.
-func (g gitOps) storedFleetsMoveToV1beta1() {
-	const file = "config/install/crd/outbox.relayfleet.io_outboxrelays.yaml"
-	applyCRD := func(text string) {
-		_, err := testStack.Kubectl.RunWithInput(g.t.Context(), text, "apply", "--server-side", "--force-conflicts", "-f", "-")
-		require.NoError(g.t, err)
-		time.Sleep(2 * time.Second) // The API server updates its discovery a moment later.
-		kubectlOutput(g.t, "api-resources")
-	}
-	commit := func(changes ...string) {
-		manifests := map[string]string{}
-		for _, name := range gitOpsTools {
-			manifests[name] = strings.NewReplacer(changes...).Replace(fmt.Sprintf(gitFleet, name, testStack.PodBrokers[0], "table: in_rows\n  ordering: {mode: None}\n  topic: "+name))
+// upgradeInEitherOrder upgrades the operator twice, under load. The manifests in Git move to v1beta1
+// after the first upgrade, and before the second.
+func (g gitOps) upgradeInEitherOrder() {
+	t, previous := g.t, buildPrevious(g.t)
+	var fleets []*storedFleet
+	install := func(folder, image string) {
+		manifests, err := testStack.Kubectl.Manifests(t.Context(), filepath.Join(folder, "hack/demo/operator"), image)
+		require.NoError(t, err)
+		require.NoError(t, testStack.Kubectl.Apply(t.Context(), manifests))
+		awaitManagers(t, "relayfleet-system", image)
+		for _, f := range fleets {
+			f.awaitImage(image)
 		}
-		g.commit(g.t, manifests)
 	}
-	state := func(kind, path string) (both string) {
-		for _, name := range gitOpsTools {
-			both += kubectlOutput(g.t, "get", kind, "-n", name, "-o", "jsonpath="+path+",")
+	commits := 0
+	commit := func(manifest func(*storedFleet) string) {
+		commits++
+		manifests := map[string]string{}
+		for _, f := range fleets {
+			manifests[f.namespace] = strings.Replace(manifest(f), "scaling: {", fmt.Sprintf("scaling: {cooldownSeconds: %d, ", 60+commits), 1)
+		}
+		g.commit(t, manifests)
+		for _, f := range fleets {
+			f.kubectl("wait", "outboxrelay/"+f.name, "--for=create", "--timeout=3m")
+			f.kubectl("wait", "outboxrelay/"+f.name, fmt.Sprint("--for=jsonpath={.spec.scaling.cooldownSeconds}=", 60+commits), "--timeout=3m")
+		}
+		g.await("^True", "^Healthy Synced Succeeded")
+	}
+	state := func(read func(*storedFleet) string) (both []string) {
+		for _, f := range fleets {
+			both = append(both, read(f))
 		}
 		return both
 	}
-	applyCRD(gitRepository{dir: stack.Root()}.git(g.t, "show", releases.WithJournal+":"+file))
-	commit("v1beta1", "v1alpha1", "  database:", "  provision: {table: {}}\n  database:")
-	g.startSyncing()
-	g.await("^True", "^Healthy Synced Succeeded")
-	templates := state("deployment/orders-relay", "{.spec.template}")
-
-	applyCRD(crd.OutboxRelays)
-	for i, written := range []string{"kafka: {", "mapping: {preset: Relayfleet}\n  kafka: {compression: LZ4, "} {
-		commit("kafka: {", written, "  database:", fmt.Sprintf("  scaling: {maxReplicas: %d}\n  provision: {table: {}}\n  database:", i+2))
-		for _, name := range gitOpsTools {
-			kubectlOutput(g.t, "wait", "outboxrelay/orders", "-n", name, fmt.Sprint("--for=jsonpath={.status.scaling.effective.maxReplicas}=", i+2), "--timeout=3m")
-		}
+	requireNoDrift := func() {
+		generation := func(f *storedFleet) string { return f.get("outboxrelay/"+f.name, "{.metadata.generation}") }
 		g.await("^True", "^Healthy Synced Succeeded")
-		generations := state("outboxrelay/orders", "{.metadata.generation}")
+		before := state(generation)
 		g.throughout(25*time.Second, func() {
-			require.Regexp(g.t, "^Healthy Synced", g.argoShows())
-			require.Equal(g.t, generations, state("outboxrelay/orders", "{.metadata.generation}"), "a tool sees drift")
+			require.Regexp(t, "^Healthy Synced", g.argoShows())
+			require.Equal(t, before, state(generation), "a tool sees drift")
 		})
-		require.Equal(g.t, strings.Repeat("Relayfleet LZ4 false,", 2), state("outboxrelay/orders", "{.spec.mapping.preset} {.spec.kafka.compression} {.spec.destination.protect}"))
-		require.Equal(g.t, templates, state("deployment/orders-relay", "{.spec.template}"))
 	}
-	g.stopSyncing()
+
+	install(previous, previousImage)
+	for _, name := range gitOpsTools {
+		f := &storedFleet{namespace: name, name: "rows", version: "v1alpha1", spec: inRows + provisioned}
+		f.prepare(t, previous, "--preset", "Relayfleet")
+		fleets = append(fleets, f)
+	}
+	g.startSyncing()
+	commit((*storedFleet).manifest)
+	stored := state((*storedFleet).stored)
+
+	install(stack.Root(), testStack.Image)
+	g.commit(t, nil)
+	g.await(`^False .*v1alpha1`, ".") // Neither tool may prune what it cannot apply.
+	commit(func(f *storedFleet) string { return strings.ReplaceAll(f.manifest(), "v1alpha1", "v1beta1") })
+	requireNoDrift()
+	require.Equal(t, stored, state((*storedFleet).stored))
+
+	install(previous, previousImage)
+	commit((*storedFleet).manifest)
+	commit((*storedFleet).movedManifest)
+	install(stack.Root(), testStack.Image)
+	requireNoDrift()
+	require.Equal(t, stored, state((*storedFleet).stored))
+
+	for _, f := range fleets {
+		f.finishLoad()
+	}
+	g.stopSyncing() // Argo CD deletes in the foreground, and Flux in the background.
+	for _, f := range fleets {
+		awaitNothingLeft(t, f.namespace, childKinds)
+	}
 }
 
 func (g gitOps) wrongTableFailsAndIsCorrected() {

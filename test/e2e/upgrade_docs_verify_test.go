@@ -8,258 +8,269 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/api/meta"
 
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/test/kit/load"
 	"github.com/relayfleet/relayfleet/test/kit/releases"
 )
 
 const (
-	firstImage = "localhost/relayfleet:" + releases.First
+	upgradeNamespace = "upgrade"
 	// upgradeQueueRetry is how long an operator may take to start a fleet's upgrade after it has seen
 	// the fleet.
 	upgradeQueueRetry = 16 * time.Second
+	// haltedKeys begin with an event that fails, and have eventsPerKey each. The load uses other keys.
+	haltedKeys, eventsPerKey = 4, 5
 )
-
-// TestUpgradeFromFirstVersion follows docs/operations/upgrade.md from the first version and back,
-// with fleets under load.
-func TestUpgradeFromFirstVersion(t *testing.T) {
-	needCluster(t)
-	// That version has one program. The empty file only satisfies hack/image/build.
-	first := buildVersion(t, releases.First, firstImage, "build -o bin/relayfleet .; touch bin/relayfleet-manager")
-	t.Run("manifest", func(t *testing.T) {
-		u := installFirstVersion(t, first, "manifest")
-		u.expectOneRoll(releasedImage(t), "upgrade/stop", "upgrade/manifest")
-		u.checkReplays()
-		u.moveToV1beta1("Relayfleet")
-		u.expectNoRoll("upgrade/manifest")
-		queue, finishQueue := u.startQueueFleet()
-		u.expectOneRoll(firstImage, "upgrade/back", "upgrade/discovery")
-		u.checkQueueFleetIsLeftAlone(queue)
-		finishQueue()
-		u.expectOneRoll(releasedImage(t), "upgrade/stop", "upgrade/manifest")
-		u.expectNoRoll("helm/adopt")
-		u.finish()
-	})
-	t.Run("chart", func(t *testing.T) {
-		u := installFirstVersion(t, first, "chart")
-		u.expectOneRoll(releasedImage(t), "upgrade/stop", "helm/adopt")
-		u.checkReplays()
-		u.expectNoRoll("upgrade/helm")
-		u.expectOneRoll(firstImage, "remove/helm", "upgrade/back", "upgrade/discovery")
-		u.finish()
-	})
-}
-
-// buildVersion loads the image of a commit, and returns a folder with its source. The script puts
-// its programs into bin.
-func buildVersion(t *testing.T, commit, image, script string) string {
-	t.Helper()
-	s, dir := newDocsShell(t), t.TempDir()
-	s.env = append(s.env, "CHECKOUT="+s.checkout(), "SOURCE="+dir, "CGO_ENABLED=0")
-	s.bash(`build() { go build -buildvcs=false -ldflags='-s -w' "$@"; }
-		cd "$SOURCE"
-		git -C "$CHECKOUT" archive `+commit+` | tar -x
-		`+script, "")
-	require.NoError(t, testStack.LoadImage(t.Context(), image, filepath.Join(dir, "bin")))
-	return dir
-}
 
 // upgradeRun is an installation with fleets under load.
 type upgradeRun struct {
 	*docsShell
-	namespace string
-	logs      *stack.Logs
-	// shops are by the name of their fleet. These fleets must publish all the time.
-	shops map[string]*shop
-	// apiVersion is that of the fleets that startFleet makes.
-	apiVersion string
-	// manifests are those from which the fleets were made, by name.
-	manifests map[string]string
-	// finishers end the loads and the watch of the statuses, with their verdicts.
-	finishers []func()
-	// replays is what the first version left of its replays.
-	replays replayRecords
-	// nudges counts the changes by which the test makes the operator look at each fleet.
-	nudges int
+	// upgraded fleets follow the operator's version. The others are in rows without ordering.mode, so
+	// they keep the relays of the previous release.
+	upgraded, unordered []*storedFleet
 }
 
-// firstFleets has the part of each spec that differs.
-var firstFleets = map[string]string{
-	"plain": "ordering: {mode: None}", "pinned": "ordering: {mode: None}\n  image: " + firstImage, "ordered": "ordering: {mode: Key}",
-}
-
-// installVersion installs the operator from the folder of buildVersion.
-func installVersion(t *testing.T, source, image, namespace string) *upgradeRun {
-	t.Helper()
-	u := &upgradeRun{
-		docsShell: newReleaseShell(t), namespace: namespace, apiVersion: "v1alpha1", shops: map[string]*shop{}, manifests: map[string]string{},
+// TestUpgradeAndGoBack follows docs/operations/upgrade.md from the previous release and back, first
+// with manifests and then with the chart.
+func TestUpgradeAndGoBack(t *testing.T) {
+	needCluster(t)
+	previous := buildPrevious(t)
+	u := installPrevious(t, previous)
+	var (
+		// These are applied with kubectl.
+		halted    = &storedFleet{name: "halted", version: "v1beta1", spec: allChildren}
+		rows      = &storedFleet{name: "rows", version: "v1alpha1", spec: inRows + provisioned}
+		unordered = &storedFleet{name: "unordered", version: "v1alpha1", spec: allChildren}
+		// These are applied with Helm.
+		once      = &storedFleet{name: "once", version: "v1beta1", spec: "  delivery: ExactlyOnce\n"}
+		moved     = &storedFleet{name: "moved", version: "v1alpha1", spec: inRows, executes: true}
+		forgotten = &storedFleet{name: "forgotten", version: "v1alpha1"}
+	)
+	u.upgraded, u.unordered = []*storedFleet{halted, rows, once, moved}, []*storedFleet{unordered, forgotten}
+	for _, f := range u.fleets() {
+		f.namespace = upgradeNamespace
 	}
-	manifests, err := testStack.Kubectl.Manifests(t.Context(), filepath.Join(source, "config", "install"), image)
+	halted.prepare(t, previous, "--preset", "Queue")
+	once.prepare(t, previous, "--preset", "Queue", "--delivery", "ExactlyOnce", "--own-schema")
+	for _, f := range []*storedFleet{rows, unordered, moved, forgotten} {
+		f.prepare(t, previous, "--preset", "Relayfleet")
+	}
+	halted.haltKeys()
+	rows.failEvents()
+	moved.failEvents()
+	u.bash("kubectl apply --server-side -f -", halted.manifest()+"---"+unordered.manifest())
+	u.bash("kubectl apply -f -", rows.manifest())
+	for _, f := range []*storedFleet{once, moved, forgotten} {
+		u.bash(helmApply(f), f.manifest())
+	}
+	for _, f := range u.fleets() {
+		f.awaitImage(previousImage)
+	}
+	halted.awaitHalted()
+	halted.kubectl("wait", "outboxreplays", "--all", "--for=condition=Ready", "--timeout=3m")
+	require.Equal(t, "10", moved.get("outboxreplay/moved", "{.status.replayed}"))
+
+	stored := func() []string {
+		const record = "SELECT (fleet_uid, fleet_name, cluster_id, topic) FROM "
+		all := []string{
+			halted.shop.query(t, "SELECT array_agg(o ORDER BY id) FROM outbox AS o WHERE failed_at IS NOT NULL"),
+			halted.shop.query(t, record+"relayfleet_destination"), once.shop.query(t, record+"relayfleet.relayfleet_destination"),
+			moved.shop.query(t, "SELECT array_agg(r::text ORDER BY r::text) FROM relayfleet_replay AS r"),
+		}
+		for _, f := range u.fleets() {
+			all = append(all, f.stored())
+		}
+		return all
+	}
+	before := stored()
+	finishWatch := watchStatuses(t, upgradeNamespace, []string{halted.name, rows.name, once.name, moved.name})
+	roll := func(image string, blocks ...string) {
+		u.expectOneRoll(image, blocks...)
+		require.Equal(t, before, stored())
+	}
+
+	u.bash(helmApply(moved), moved.movedManifest())
+	roll(releasedImage(t), "upgrade/manifest")
+	u.expectNoRoll(func() {
+		u.run("helm/adopt")
+		u.awaitManagers(releasedImage(t))
+		u.bash("kubectl apply --server-side -f -", halted.manifest())
+		u.bash("kubectl apply -f -", strings.ReplaceAll(rows.manifest(), "v1alpha1", "v1beta1"))
+		require.Equal(t, before, stored())
+		u.bash("kubectl apply -f -", rows.movedManifest())
+		u.bash(helmApply(once), once.manifest())
+		u.bash(helmApply(moved), moved.movedManifest())
+
+		// Helm must read the release's previous manifest too, so it is too late to change only the chart.
+		refusal, err := u.command("helm upgrade forgotten moved -n " + upgradeNamespace + " --dry-run=server").CombinedOutput()
+		require.Error(t, err)
+		require.Contains(t, string(refusal), `no matches for kind "OutboxRelay" in version "outbox.relayfleet.io/v1alpha1"`)
+		forgotten.kubectl("delete", "secrets", "-l", "owner=helm,name=forgotten")
+		u.bash(helmApply(forgotten)+" --take-ownership", forgotten.movedManifest())
+	})
+	roll(previousImage, "remove/helm", "upgrade/back")
+
+	u.bash(fmt.Sprintf(`cp -r '%s/config/chart' previous
+		sed -i "s|$REGISTRY|localhost|" previous/values.yaml
+		helm package previous --version 0.0.1 --app-version %s
+		helm install relayfleet relayfleet-0.0.1.tgz -n relayfleet-system --take-ownership --force-conflicts --wait`, previous, releases.Previous), "")
+	roll(releasedImage(t), "upgrade/helm")
+	roll(previousImage, "upgrade/helm-back")
+	roll(releasedImage(t), "upgrade/helm")
+
+	rows.kubectl("patch", "outboxreplay/rows", "--type=merge", `--patch={"spec": {"execute": true}}`)
+	halted.replayHalted()
+	rows.kubectl("wait", "outboxreplay/rows", "--for=jsonpath={.status.replayed}=10", "--timeout=3m")
+	require.Equal(t, "0", once.shop.query(t, "SELECT sum(in_doubt) FROM relayfleet.relayfleet_journal"))
+	finishWatch()
+	for _, f := range u.fleets() {
+		f.finishLoad()
+	}
+
+	// Some replays go before their fleets, and the others after them.
+	t.Log(halted.kubectl("get", childKinds+",podmonitors", "-o", "name"))
+	halted.kubectl("get", "podmonitor/halted-relay", "podmonitor/unordered-relay")
+	u.bash(`remove() { kubectl delete -n `+upgradeNamespace+` --timeout=2m "$@"; }
+		remove --cascade=foreground outboxreplay/halted outboxrelay/{rows,unordered}
+		remove --cascade=background outboxreplay/{corrected,rows,forgotten} outboxrelay/{halted,forgotten}
+		remove --cascade=foreground outboxreplay/unordered
+		helm uninstall once moved -n `+upgradeNamespace, "")
+	awaitNothingLeft(t, upgradeNamespace, childKinds+",podmonitors")
+}
+
+func installPrevious(t *testing.T, previous string) *upgradeRun {
+	t.Helper()
+	u := &upgradeRun{docsShell: newReleaseShell(t)}
+	manifests, err := testStack.Kubectl.Manifests(t.Context(), filepath.Join(previous, "config", "install"), previousImage)
 	require.NoError(t, err)
 	u.write("previous.yaml", manifests)
+	defineKinds(t, "monitoring.coreos.com", "v1", "{}", map[string]string{"PodMonitor": "podmonitors"})
 	u.bash("kubectl apply --server-side -f previous.yaml; kubectl wait --for=condition=Established crds --all; kubectl api-resources", "")
-	u.bash("kubectl delete --ignore-not-found namespace "+namespace+"; kubectl create namespace "+namespace, "")
+	u.bash("kubectl delete --ignore-not-found namespace "+upgradeNamespace+"; kubectl create namespace "+upgradeNamespace, "")
 	t.Cleanup(func() { // The next operator must not find this run's fleets, or objects that Helm owns.
-		_, err := u.command("kubectl delete --ignore-not-found namespace " + namespace + "; kubectl delete --ignore-not-found -k config/install").Output()
+		_, err := u.command("kubectl delete namespace/" + upgradeNamespace + ` crd/podmonitors.monitoring.coreos.com
+			kubectl delete --ignore-not-found -k config/install`).Output()
 		require.NoError(t, err)
 	})
-	u.logs = testStack.ReadLogs(t.Context(), namespace)
-	t.Cleanup(u.logs.Stop)
 	return u
 }
 
-func installFirstVersion(t *testing.T, first, namespace string) *upgradeRun {
-	t.Helper()
-	u := installVersion(t, first, firstImage, namespace)
-	for name, spec := range firstFleets {
-		s := newShop(t, namespace+"_"+name, load.NewTables)
-		u.shops[name], s.checker.Ordered = s, name == "ordered"
-		s.exec(t, u.bash(fmt.Sprintf("'%s/bin/relayfleet' schema print --preset Relayfleet --role %s --ordering-key=%t", first, s.relayRole(), s.checker.Ordered), ""))
-		if name == "plain" {
-			failEvents(t, s)
-		}
-		u.finishers = append(u.finishers, u.startFleet(name, s, spec))
-	}
-	u.awaitFleets(firstImage)
-	u.runFirstReplays()
-	u.finishers = append(u.finishers, watchStatuses(t, namespace, u.shops))
-	return u
+// helmApply returns a script that installs or upgrades a chart with the manifest on its input.
+func helmApply(f *storedFleet) string {
+	return fmt.Sprintf(`mkdir -p %[1]s/templates
+		echo '{apiVersion: v2, name: %[1]s, version: 1.0.0}' >%[1]s/Chart.yaml
+		cat >%[1]s/templates/all.yaml
+		helm upgrade --install %[1]s ./%[1]s -n %[2]s`, f.name, f.namespace)
 }
 
-func (u *upgradeRun) startFleet(name string, s *shop, spec string) (finish func()) {
-	u.t.Helper()
-	s.checker.Faults.Listen(name, u.logs.Of(name))
-	u.manifests[name] = fmt.Sprintf(`
-apiVersion: v1
-kind: Secret
-metadata: {name: %[2]s, namespace: %[1]s}
-stringData: {uri: %[3]q, ca.crt: %[4]q}
----
-apiVersion: outbox.relayfleet.io/%[8]s
-kind: OutboxRelay
-metadata: {name: %[2]s, namespace: %[1]s}
-spec:
-  table: outbox
-  topic: %[5]s
-  database:
-    uriFrom: {secretKeyRef: {name: %[2]s, key: uri}}
-    tls: {caFrom: {secretKeyRef: {name: %[2]s, key: ca.crt}}}
-  kafka: {bootstrapServers: [%[6]q]}
-  scaling: {minReplicas: 2, maxReplicas: 2}
-  pod: {resources: {requests: {cpu: 10m, memory: 32Mi}}}
-  %[7]s
-`, u.namespace, name, testStack.Database().PodURL(s.name, s.relayRole()), s.database.CA, s.name, testStack.PodBrokers[0], spec, u.apiVersion)
-	require.NoError(u.t, testStack.Kubectl.Apply(u.t.Context(), u.manifests[name]))
-	return s.startLoad(u.t)
-}
+func (u *upgradeRun) fleets() []*storedFleet { return slices.Concat(u.upgraded, u.unordered) }
 
-func (u *upgradeRun) kubectl(args ...string) string {
-	u.t.Helper()
-	return kubectlOutput(u.t, append(args, "-n", u.namespace)...)
-}
-
-// awaitFleets waits until the operator of this image has finished its work on every fleet, and all
-// of them publish.
-func (u *upgradeRun) awaitFleets(image string) {
-	u.t.Helper()
-	u.awaitManagers(image)
-	u.nudges++
-	for name := range u.shops { // This field changes no pod.
-		u.kubectl("patch", "outboxrelay", name, "--type=merge", fmt.Sprintf(`--patch={"spec": {"scaling": {"cooldownSeconds": %d}}}`, 60+u.nudges))
-	}
-	for name, s := range u.shops {
-		wanted := image
-		if _, pinned, isPinned := strings.Cut(u.manifests[name], "image: "); isPinned {
-			wanted = strings.Fields(pinned)[0]
-		}
-		u.awaitFleet(name, "runs "+wanted, func(f *observedFleet) bool { return f.isSettled() && f.Status.Image == wanted })
-		s.awaitPublishing(u.t)
-	}
-}
-
-func (u *upgradeRun) awaitFleet(name, what string, isDone func(*observedFleet) bool) {
-	u.t.Helper()
-	require.NoError(u.t, stack.Await(u.t.Context(), 3*time.Minute, name+" "+what, func(ctx context.Context) (bool, string, error) {
-		fleets, err := readFleets(ctx, u.namespace)
-		if err != nil {
-			return false, "", err
-		}
-		return isDone(fleets[name]), fmt.Sprintf("%+v", fleets[name].Status), nil
-	}))
-}
-
-// rolls counts each fleet's pod templates so far. Counting ReplicaSets would miss a return to an
+// revision counts the fleet's pod templates so far. Counting ReplicaSets would miss a return to an
 // earlier template.
-func (u *upgradeRun) rolls(more int) map[string]int {
-	u.t.Helper()
-	counts := map[string]int{}
-	for name := range u.shops {
-		revision, err := strconv.Atoi(u.kubectl("get", "deployment", name+"-relay", "-o", `jsonpath={.metadata.annotations.deployment\.kubernetes\.io/revision}`))
-		require.NoError(u.t, err)
-		counts[name] = revision + more
-	}
-	return counts
+func (f *storedFleet) revision() int {
+	f.t.Helper()
+	revision, err := strconv.Atoi(f.get("deployment/"+f.name+"-relay", `{.metadata.annotations.deployment\.kubernetes\.io/revision}`))
+	require.NoError(f.t, err)
+	return revision
 }
 
 func (u *upgradeRun) expectOneRoll(image string, blocks ...string) {
 	u.t.Helper()
-	u.t.Log(blocks)
-	wanted := u.rolls(1)
+	started, revisions := time.Now(), map[*storedFleet]int{}
+	for _, f := range u.upgraded {
+		revisions[f] = f.revision()
+	}
 	u.run(blocks...)
 	u.awaitManagers(image)
-	for name, revision := range wanted { // A pinned fleet shows its roll in no image.
-		u.kubectl("wait", "deployment/"+name+"-relay", "--timeout=3m", fmt.Sprintf(`--for=jsonpath={.metadata.annotations.deployment\.kubernetes\.io/revision}=%d`, revision))
+	for f, before := range revisions {
+		f.awaitImage(image)
+		require.Equal(u.t, before+1, f.revision(), f.name)
 	}
-	u.awaitFleets(image)
-	require.Equal(u.t, wanted, u.rolls(0))
+	for _, f := range u.unordered {
+		f.await("asks for ordering.mode only under the new operator", func(o *observedFleet) bool {
+			stalled := meta.FindStatusCondition(o.Status.Conditions, v1beta1.ConditionStalled)
+			asks := stalled != nil && strings.Contains(stalled.Message, "ordering.mode")
+			return asks == (image != previousImage)
+		})
+		require.Equal(u.t, 1, f.revision(), f.name)
+	}
+	u.t.Log(blocks, time.Since(started).Round(time.Second))
 }
 
-func (u *upgradeRun) expectNoRoll(block string) {
-	u.t.Helper()
-	u.t.Log(block)
-	u.expectNoRollBy(func() { u.run(block) })
-}
-
-func (u *upgradeRun) expectNoRollBy(change func()) {
+func (u *upgradeRun) expectNoRoll(change func()) {
 	u.t.Helper()
 	relays := func() string {
-		return u.kubectl("get", "replicasets,pods", "-l", "app.kubernetes.io/component=relay", "-o",
+		return kubectlOutput(u.t, "get", "replicasets,pods", "-n", upgradeNamespace, "-l", "app.kubernetes.io/component=relay", "-o",
 			"jsonpath={range .items[*]}{.metadata.name} {.status.containerStatuses[0].restartCount} {end}")
 	}
 	before := relays()
 	change()
-	u.awaitFleets(releasedImage(u.t))
 	time.Sleep(upgradeQueueRetry)
 	require.Equal(u.t, before, relays())
 }
 
-func (u *upgradeRun) finish() {
-	u.t.Helper()
-	for _, finish := range u.finishers {
-		finish()
+// failEvents gives the fleet's replay ten FAILED events.
+func (f *storedFleet) failEvents() {
+	f.t.Helper()
+	require.NoError(f.t, load.NewProducer(f.shop.checker.Tables, load.Plan{}).Burst(f.t.Context(), 10))
+	f.shop.exec(f.t, `UPDATE outbox SET status = 'FAILED', failed_at = now() - interval '1 hour', last_error = 'refused'
+		WHERE id IN (SELECT id FROM outbox LIMIT 10)`)
+}
+
+const haltedReceipts = "SELECT count(*) FROM receipts JOIN orders USING (event_id) WHERE key LIKE 'halted-%'"
+
+// haltKeys leaves it to the relays to mark rows as FAILED and as blocked, so that the rows are as
+// the previous release writes them.
+func (f *storedFleet) haltKeys() {
+	f.t.Helper()
+	var events []load.Event
+	for i := range haltedKeys * eventsPerKey {
+		events = append(events, load.NewEvent(fmt.Sprint("halted-", i%haltedKeys), 200))
 	}
+	require.NoError(f.t, load.NewProducer(f.shop.checker.Tables, load.Plan{}).Commit(f.t.Context(), events...))
+	f.shop.exec(f.t, "UPDATE outbox SET topic = 'no such topic' WHERE id IN (SELECT min(id) FROM outbox WHERE key LIKE 'halted-%' GROUP BY key)")
 }
 
-// startQueueFleet uses a preset that the first version does not know.
-func (u *upgradeRun) startQueueFleet() (s *shop, finish func()) {
-	u.t.Helper()
-	s = newShop(u.t, u.namespace+"_queue", load.NewQueueTables)
-	s.exec(u.t, u.bash("relayfleet schema print --preset Queue --role "+s.relayRole(), ""))
-	finish = u.startFleet("queue", s, "mapping: {preset: Queue}")
-	u.kubectl("wait", "outboxrelay/queue", "--for=jsonpath={.status.readyReplicas}=2", "--timeout=3m")
-	return s, finish
+// awaitHalted waits until each halted key has one FAILED row, with all its other rows blocked.
+func (f *storedFleet) awaitHalted() {
+	f.t.Helper()
+	f.shop.awaitResult(f.t, `SELECT count(failed_at) || ' FAILED, ' || count(*) FILTER (WHERE failed_at IS NULL AND next_attempt_at = 'infinity') || ' blocked'
+		FROM outbox WHERE key LIKE 'halted-%'`, fmt.Sprintf("%d FAILED, %d blocked", haltedKeys, haltedKeys*(eventsPerKey-1)))
 }
 
-func (u *upgradeRun) checkQueueFleetIsLeftAlone(s *shop) {
-	u.t.Helper()
-	u.kubectl("wait", "outboxrelay/queue", `--for=jsonpath={.status.conditions[?(@.type=="Stalled")].reason}=SettingsInvalid`, "--timeout=1m")
-	require.Equal(u.t, releasedImage(u.t), u.kubectl("get", "deployment/queue-relay", "-o", "jsonpath={..image}"))
-	s.awaitPublishing(u.t)
+func (f *storedFleet) replayHalted() {
+	f.t.Helper()
+	require.Equal(f.t, "0", f.shop.query(f.t, haltedReceipts))
+	f.shop.exec(f.t, "UPDATE outbox SET topic = NULL WHERE failed_at IS NOT NULL")
+	require.NoError(f.t, testStack.Kubectl.Apply(f.t.Context(), fmt.Sprintf(`
+apiVersion: outbox.relayfleet.io/v1beta1
+kind: OutboxReplay
+metadata: {name: corrected, namespace: %s}
+spec:
+  relay: {name: %s}
+  selection: {until: %q}
+  execute: true
+  reason: the topic is corrected
+  requestedBy: the test
+`, f.namespace, f.name, time.Now().UTC().Format(time.RFC3339))))
+	f.shop.awaitResult(f.t, haltedReceipts, fmt.Sprint(haltedKeys*eventsPerKey))
+}
+
+func (s *shop) awaitResult(t *testing.T, query, wanted string) {
+	t.Helper()
+	require.NoError(t, stack.Await(t.Context(), 3*time.Minute, s.name+": "+query+" is "+wanted, func(ctx context.Context) (bool, string, error) {
+		var got string
+		err := s.pool.QueryRow(ctx, "SELECT ("+query+")::text").Scan(&got)
+		return got == wanted, "it is " + got, err
+	}))
 }

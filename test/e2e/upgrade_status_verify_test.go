@@ -31,9 +31,7 @@ type observedFleet struct {
 
 func readFleets(ctx context.Context, namespace string) (map[string]*observedFleet, error) {
 	var relays v1beta1.OutboxRelayList
-	// The version is named, because kubectl remembers a preferred version that an older CRD does not
-	// serve.
-	if err := testStack.Kubectl.Get(ctx, &relays, "outboxrelays.v1alpha1.outbox.relayfleet.io", "-n", namespace); err != nil {
+	if err := testStack.Kubectl.Get(ctx, &relays, "outboxrelays", "-n", namespace); err != nil {
 		return nil, err
 	}
 	var pods corev1.PodList
@@ -101,9 +99,9 @@ func (f *observedFleet) outdatedClaims() (fields []string) {
 	return fields
 }
 
-// statusWatch compares the statuses of the shops' fleets with their pods.
+// statusWatch compares the statuses of the named fleets with their pods.
 type statusWatch struct {
-	shops   map[string]*shop
+	names   []string
 	samples int
 	// outdatedSince is by fleet and field, and lies by text.
 	outdatedSince, lies map[string]time.Time
@@ -112,7 +110,7 @@ type statusWatch struct {
 func (w *statusWatch) add(fleets map[string]*observedFleet, now time.Time) {
 	w.samples++
 	outdatedSince := map[string]time.Time{}
-	for name := range w.shops {
+	for _, name := range w.names {
 		for _, claim := range fleets[name].falseClaims() {
 			w.lies[name+": "+claim] = now
 		}
@@ -133,10 +131,10 @@ func (w *statusWatch) add(fleets map[string]*observedFleet, now time.Time) {
 
 // watchStatuses takes a sample every second. The function that it returns ends that, and fails if a
 // status was wrong.
-func watchStatuses(t *testing.T, namespace string, shops map[string]*shop) (finish func()) {
+func watchStatuses(t *testing.T, namespace string, names []string) (finish func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
-	w := statusWatch{shops: shops, lies: map[string]time.Time{}}
+	w := statusWatch{names: names, lies: map[string]time.Time{}}
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		for service.Sleep(ctx, time.Second) == nil {
