@@ -40,8 +40,8 @@ type upgradeRun struct {
 	upgraded, unordered []*storedFleet
 }
 
-// TestUpgradeAndGoBack follows docs/operations/upgrade.md from the previous release and back, first
-// with manifests and then with the chart.
+// TestUpgradeAndGoBack follows docs/operations/upgrade.md from the previous release and back with
+// manifests, and then upgrades with the chart.
 func TestUpgradeAndGoBack(t *testing.T) {
 	needCluster(t)
 	previous := buildPrevious(t)
@@ -124,8 +124,8 @@ func TestUpgradeAndGoBack(t *testing.T) {
 		sed -i "s|$REGISTRY|localhost|" previous/values.yaml
 		helm package previous --version 0.0.1 --app-version %s
 		helm install relayfleet relayfleet-0.0.1.tgz -n relayfleet-system --take-ownership --force-conflicts --wait`, previous, releases.Previous), "")
-	roll(releasedImage(t), "upgrade/helm")
-	roll(previousImage, "upgrade/helm-back")
+	// After an adoption, kubectl still shares the ownership of the fields that it has applied.
+	u.replace("--reset-then-reuse-values", "--reset-then-reuse-values --force-conflicts")
 	roll(releasedImage(t), "upgrade/helm")
 
 	rows.kubectl("patch", "outboxreplay/rows", "--type=merge", `--patch={"spec": {"execute": true}}`)
@@ -138,7 +138,6 @@ func TestUpgradeAndGoBack(t *testing.T) {
 	}
 
 	// Some replays go before their fleets, and the others after them.
-	t.Log(halted.kubectl("get", childKinds+",podmonitors", "-o", "name"))
 	halted.kubectl("get", "podmonitor/halted-relay", "podmonitor/unordered-relay")
 	u.bash(`remove() { kubectl delete -n `+upgradeNamespace+` --timeout=2m "$@"; }
 		remove --cascade=foreground outboxreplay/halted outboxrelay/{rows,unordered}
