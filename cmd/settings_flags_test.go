@@ -84,7 +84,7 @@ func TestDeliveryComesFromFlagVariableOrFile(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, got)
 	}
-	file := settingsFile(t, completeFile+"mapping: {preset: Queue}\ndelivery: ExactlyOnce\n")
+	file := settingsFile(t, strings.Replace(completeFile, "Relayfleet", "Queue", 1)+"delivery: ExactlyOnce\n")
 	expect(settings.AtLeastOnce)
 	expect(settings.ExactlyOnce, "--delivery", "ExactlyOnce")
 	expect(settings.ExactlyOnce, "--config", file)
