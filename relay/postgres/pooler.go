@@ -132,7 +132,11 @@ func (c Config) probePooler(ctx context.Context, config *pgconn.Config, conn *pg
 	switch {
 	case err == nil:
 		defer func() { _ = second.Close(ctx) }()
-	case !c.pooler.wasUsed.Load(): // After one full probe, a connection may do without a second.
+	case c.pooler.wasUsed.Load(): // After one full probe, a connection may do without a second.
+	case errors.Is(err, pgconn.ErrReadOnlyConnection):
+		return fmt.Errorf("a second connection through the pooler is read-only, as if it had reached a standby; "+
+			"make the pooler send all reads to the primary (app_name_redirect_preference_list in Pgpool-II): %w", err)
+	default:
 		return fmt.Errorf("the pooler has no second session free, so its mode is not known; enlarge its pool: %w", err)
 	}
 	var other string

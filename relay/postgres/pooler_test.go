@@ -195,6 +195,26 @@ func TestLostBackendsAndErrorsOfTriggersAreNoMismatch(t *testing.T) {
 	}
 }
 
+func TestProbeBehindAPoolerThatBalancesReads(t *testing.T) {
+	t.Parallel()
+	connect := func(pooling settings.Pooling, forStandby string) error {
+		d := database.New(t)
+		d.WriteURI(t, testnet.NewBalancingProxy(t, database.Server(t).Address(), forStandby).URI(d.URI(d.Role)))
+		config := d.Config()
+		config.TLS, config.Pooling = settings.TLS{Mode: settings.TLSDisable}, pooling
+		return database.Open(t, config).Pool().Ping(t.Context())
+	}
+	// By default, Pgpool-II balances a SELECT only if no comment precedes it, but any SHOW.
+	const byDefault = `^(SELECT|(/\*.*\*/\s*)?SHOW)`
+	require.NoError(t, connect(settings.PoolingSession, byDefault))
+	require.NoError(t, connect(settings.PoolingTransaction, byDefault))
+
+	const withAllowSQLComments = `^(/\*.*\*/\s*)?(SELECT|SHOW)`
+	err := connect(settings.PoolingSession, withAllowSQLComments)
+	require.ErrorContains(t, err, "send all reads to the primary")
+	require.NotContains(t, err.Error(), "enlarge")
+}
+
 // openBehindBeginProxy opens a database whose pooler begins a transaction before each INSERT.
 func openBehindBeginProxy(t *testing.T, pooling settings.Pooling) (database.Database, *testnet.BeginProxy, *postgres.DB) {
 	d := database.New(t)
