@@ -1,3 +1,4 @@
+from typing import Any
 from uuid import uuid4
 
 from django.db import models, transaction
@@ -11,10 +12,15 @@ class Order(models.Model):
         db_table = "orders"
 
 
+class PayloadField(models.JSONField):
+    def select_format(self, compiler: Any, sql: str, params: Any) -> tuple[str, Any]:
+        return f"({sql})::text", params
+
+
 class OutboxEvent(models.Model):
     event_id = models.UUIDField(primary_key=True, default=uuid4)
     key = models.TextField()
-    payload = models.JSONField()
+    payload = PayloadField()
 
     class Meta:
         db_table = "outbox"
