@@ -67,6 +67,26 @@ func TestAdviceNamesMissingRelaysAndIndexesFirst(t *testing.T) {
 	}
 }
 
+// The status cannot tell a full link from too few relays.
+func TestAdviceForABacklogNamesTheLink(t *testing.T) {
+	for want, decision := range map[string]v1beta1.ScalingStatus{
+		"^More relays may help, .* link .* --max N":   {LimitedBy: "MaxReplicas", Reason: "BacklogOverTarget"},
+		"^The last scale-up did not help. .* link ":   {LimitedBy: "MaxReplicas", Reason: "ScaleUpIneffective"},
+		"^Wait if the fleet is growing. .* full link": {Reason: "BacklogOverTarget"},
+	} {
+		relay := fleetWith("BacklogWithinTarget", "False", "BacklogOverTarget")
+		relay.Status.Scaling = &decision
+		assert.Regexp(t, want, fleet.Summarize(relay, time.Now()).Next)
+	}
+	slowSends := fleetWith("LeaseSafe", "False", "LeaseTooShort")
+	assert.Regexp(t, "link .* a longer lease does not help", fleet.Summarize(slowSends, time.Now()).Next)
+}
+
+func TestAdviceForAMissingColumnLeadsToTheRecoveryPage(t *testing.T) {
+	relay := fleetWith("SchemaValid", "False", "ColumnsMissing", "Ready", "False", "ColumnsMissing")
+	assert.Contains(t, fleet.Summarize(relay, time.Now()).Next, "leave the mapping alone and follow docs/guides/migrations-recovery.md")
+}
+
 func TestOldSampleIsNotShownAsCurrent(t *testing.T) {
 	outdated := fleetWith()
 	outdated.Status.Backlog.SampledAt.Time = time.Now().Add(-time.Hour)

@@ -107,7 +107,8 @@ Relays        2 ready, 2 desired; mode Auto, 1 to 2; limited by MaxReplicas
 Scaling       BacklogOverTarget: 5 relays are needed
               60m ago: from 1 to 2 (BacklogOverTarget)
 Also          EventsFailed: rows are FAILED
-Next          More relays would help. Allow them with
+Next          More relays may help, unless the database, the broker or the link to it is the limit.
+              Allow them with
               `+"`kubectl relayfleet scale orders -n "+namespace+" --max N --kubeconfig "+kubeconfig+"`.\n", out)
 }
 

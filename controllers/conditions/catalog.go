@@ -515,7 +515,11 @@ var Catalog = []Condition{
 		Reasons: []Reason{
 			{ReasonWithinLimits, "False", "No limit applies.", ""},
 			{string(scaling.LimitMin), "True", "Fewer relays would be enough.", "You can lower `scaling.minReplicas`."},
-			{string(scaling.LimitMax), "True", "More relays would help.", "Raise `scaling.maxReplicas` if the backlog is too old."},
+			{
+				string(scaling.LimitMax), "True",
+				"More relays may help, unless the database, the broker or the [link to it](../guides/sizing.md#bandwidth) is the limit.",
+				"Raise `scaling.maxReplicas` if the backlog is too old.",
+			},
 			{
 				string(scaling.LimitTableOwner), "True",
 				"Another fleet owns the table, so only a standby relay runs.",
@@ -555,7 +559,9 @@ var Catalog = []Condition{
 				ReasonLeaseTooShort, "False",
 				"A slow batch can outlast the lease.",
 				"Set `leaseDurationSeconds` to at least `status.lease.shortestSafeSeconds`, " +
-					"or [speed up the slow step](../claim-loop.md#choose-the-lease-and-the-batch-size) that `status.lease` shows.",
+					"or [speed up the slow step](../claim-loop.md#choose-the-lease-and-the-batch-size) that `status.lease` shows. " +
+					"If sends are slow only while a backlog drains, the [link to the broker](../guides/sizing.md#bandwidth) may be full, " +
+					"and then a longer lease does not help.",
 			},
 			{ReasonNotReported, "Unknown", "No relay has reported latencies yet.", ""},
 		},

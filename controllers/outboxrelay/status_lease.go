@@ -44,7 +44,9 @@ func (s *relayScope) setLeaseSafe(status *v1beta1.OutboxRelayStatus) {
 	case *status.Lease.ShortestSafeSeconds > int64(chosen):
 		set(metav1.ConditionFalse, conditions.ReasonLeaseTooShort, fmt.Sprintf(
 			"a slow batch takes longer than the lease of %d s and may be published twice: set spec.leaseDurationSeconds "+
-				"to at least status.lease.shortestSafeSeconds, or fix the slow step that status.lease shows", chosen))
+				"to at least status.lease.shortestSafeSeconds, or fix the slow step that status.lease shows; "+
+				"if sends are slow only while a backlog drains, the link to the broker may be full, "+
+				"and then a longer lease does not help", chosen))
 	default:
 		set(metav1.ConditionTrue, conditions.ReasonLeaseLongEnough,
 			fmt.Sprintf("the lease of %d s covers the measured latencies and process stalls", chosen))

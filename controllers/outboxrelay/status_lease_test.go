@@ -43,6 +43,15 @@ func TestLeaseSafeDoesNotFlap(t *testing.T) {
 	require.Equal(t, []metav1.ConditionStatus{metav1.ConditionTrue, metav1.ConditionFalse, metav1.ConditionTrue}, changes)
 }
 
+func TestShortLeaseNamesAFullLink(t *testing.T) {
+	t.Parallel()
+	s := &relayScope{relay: &v1beta1.OutboxRelay{}, now: time.Now(), state: &relayState{}}
+	status := v1beta1.OutboxRelayStatus{Lease: &v1beta1.LeaseStatus{ShortestSafeSeconds: new(int64(45))}}
+	s.setLeaseSafe(&status)
+	require.Regexp(t, "backlog drains, the link .* a longer lease does not help$",
+		meta.FindStatusCondition(status.Conditions, v1beta1.ConditionLeaseSafe).Message)
+}
+
 // latencies adds a send latency and a process stall to a report.
 func latencies(took, stall time.Duration) func(*report.Report) {
 	return func(r *report.Report) {

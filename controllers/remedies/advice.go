@@ -133,8 +133,8 @@ func missingColumns(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	case slices.Contains(details, problem.DetailRecordUnmapped):
 		return unmappedRecord(spec, details)
 	case spec.Provision.Table != nil:
-		return fill("table {table} lacks columns{columns}: "+
-			"correct spec.mapping for any that your application must fill, because the Job adds only the others", spec, details)
+		return fill("table {table} lacks columns{columns}: "+problem.DroppedColumnAdvice+
+			"; otherwise correct spec.mapping for any that your application must fill, because the Job adds only the others", spec, details)
 	}
 	return ""
 }
@@ -152,7 +152,8 @@ func unmappedRecord(spec *v1beta1.OutboxRelaySpec, details []string) string {
 		}
 	}
 	return fmt.Sprintf("table %s lacks columns%s, which are not added, because its columns%s may hold their values: "+
-		`in spec.mapping.columns, set%s to the right column, or to "" if it is optional and there is none. `+
+		problem.DroppedColumnAdvice+`; otherwise, in spec.mapping.columns, `+
+		`set%s to the right column, or to "" if it is optional and there is none. `+
 		"You can also add a missing column by hand",
 		TableName(spec), columnList(columnNames(spec, roles)), columnList(candidates), columnList(fields))
 }

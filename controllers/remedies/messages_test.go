@@ -147,6 +147,17 @@ func TestProvisionIsNotAdvisedIfItIsSet(t *testing.T) {
 	require.NotContains(t, message, "set spec.provision.table")
 }
 
+func TestDroppedColumnLeadsToTheRecoveryPageFirst(t *testing.T) {
+	t.Parallel()
+	for _, provision := range []v1beta1.Provision{{}, {Table: &v1beta1.ProvisionTable{}}} {
+		for _, details := range [][]string{{"id"}, {problem.DetailServed, "id"}, {problem.DetailRecordUnmapped, "topic", "candidate_note"}} {
+			message := Message(problem.Schema.Row(problem.ColumnsMissing), &v1beta1.OutboxRelaySpec{Provision: provision}, details)
+			require.Regexp(t, "leave the mapping alone and follow docs/guides/migrations-recovery.md; otherwise.* spec.mapping", message)
+		}
+	}
+	require.FileExists(t, "../../docs/guides/migrations-recovery.md")
+}
+
 func TestServedTableGetsNoSuggestionAndNoFalseColumn(t *testing.T) {
 	t.Parallel()
 	spec := &v1beta1.OutboxRelaySpec{Provision: v1beta1.Provision{Table: &v1beta1.ProvisionTable{}}}

@@ -77,7 +77,8 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		},
 		"missing columns": {
 			schemaProblem(problem.ColumnsMissing, "lease_until", "generation"), v1beta1.ConditionSchemaValid,
-			"ColumnsMissing", `table "public.outbox" lacks columns generation, lease_until: correct spec.mapping, and once it fits, set spec.provision.table to add the columns that only relays use`,
+			"ColumnsMissing", `table "public.outbox" lacks columns generation, lease_until: ` + problem.DroppedColumnAdvice +
+				"; otherwise correct spec.mapping, and once it fits, set spec.provision.table to add the columns that only relays use",
 			"ColumnsMissing", status.InProgressStatus,
 		},
 		"missing grant": {

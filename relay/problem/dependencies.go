@@ -218,15 +218,17 @@ var (
 	})
 	ColumnsMissing = define("ColumnsMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
-		Message: "table {table} lacks columns{columns}: " +
-			"correct spec.mapping, and once it fits, set spec.provision.table to add the columns that only relays use",
+		Message: "table {table} lacks columns{columns}: " + DroppedColumnAdvice +
+			"; otherwise correct spec.mapping, and once it fits, set spec.provision.table to add the columns that only relays use",
 		Variants: []Variant{
 			{DetailMarkLost, "table {table} has lost the column that marks its published rows, " +
 				"and adding it empty would publish them again: relayfleet schema check prints the SQL that restores it"},
 			{DetailMarkUnfinished, "table {table} lacks the column that marks its published rows: " + UnfinishedMarkAdvice},
 		},
 		Meaning: "A mapped column does not exist. `schema check` shows which columns `schema apply` can add, and which are optional.",
-		Action: "If the column was renamed, [put its new name into `spec.mapping`](../guides/tables.md#rename-a-column-or-the-table). " +
+		Action: "If a migration has dropped the column, leave the mapping alone and follow " +
+			"[docs/guides/migrations-recovery.md](../guides/migrations-recovery.md). " +
+			"If the column was renamed, [put its new name into `spec.mapping`](../guides/tables.md#rename-a-column-or-the-table). " +
 			"The relays' own columns need no mapping: `schema apply` or `provision.table` adds them, " +
 			"unless the condition Provisioned asks a question. Otherwise correct the mapping, where `\"\"` omits an optional column.",
 	})
@@ -482,3 +484,9 @@ const OpenTransactionAdvice = "a statement did not commit, because its session w
 // PoolingStays is appended to each PoolingMismatch message, because fixing the pooler alone does
 // not make relays resume.
 const PoolingStays = "relays stay stopped until the URI changes or they restart"
+
+// DroppedColumnAdvice comes before any advice to change the mapping of a missing column. It names a
+// possibility, because a migration may also drop the table that shows that relays have served this
+// one.
+const DroppedColumnAdvice = "if a migration has dropped a column, " +
+	"leave the mapping alone and follow docs/guides/migrations-recovery.md"

@@ -30,7 +30,7 @@ func TestGuideRestoresADroppedID(t *testing.T) {
 			const repair = `relayfleet schema apply --database-url "$DATABASE_URL" --delivery ExactlyOnce --own-schema --existing-rows publish`
 			_, said, err := s.try(repair)
 			require.Error(t, err)
-			require.Contains(t, said, `the application must fill "id"`)
+			require.Regexp(t, `leave the mapping alone and follow docs/guides/migrations-recovery.md; otherwise .*must fill "id"`, said)
 
 			s.sql(guideBlocks(t)("tables/restore-id"))
 			require.Contains(t, database.Query[[]string](t, s.db,

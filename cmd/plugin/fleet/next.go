@@ -144,10 +144,10 @@ func catchUpStep(relay *v1beta1.OutboxRelay) string {
 	if meta.IsStatusConditionFalse(relay.Status.Conditions, v1beta1.ConditionPublishing) {
 		return "First fix the problem in the condition " + v1beta1.ConditionPublishing + "."
 	}
-	limit := ""
-	if status := relay.Status.Scaling; status != nil {
-		limit = status.LimitedBy
-	}
+	decision := ptr.Deref(relay.Status.Scaling, v1beta1.ScalingStatus{})
+	limit := decision.LimitedBy
+	bottlenecks := "a slow database, a slow broker or a full link to the broker. " +
+		"Compare the claim and send times in status.lease, and read " + command("logs", relay, "")
 	switch {
 	case hasReason(relay, v1beta1.ConditionSchemaValid, conditions.ReasonIndexesMissing):
 		return indexStep(relay)
@@ -158,13 +158,16 @@ func catchUpStep(relay *v1beta1.OutboxRelay) string {
 			meta.FindStatusCondition(relay.Status.Conditions, v1beta1.ConditionAvailable).Message + "."
 	case relay.Spec.Scaling.Mode == v1beta1.ScalingManual:
 		return "A fleet in mode Manual does not grow by itself. Add relays with " + command("scale", relay, " --replicas N") + "."
+	case decision.Reason == string(scaling.ScaleUpIneffective):
+		return "The last scale-up did not help. Look for " + bottlenecks + "."
 	case limit == string(scaling.LimitMax):
-		return "More relays would help. Allow them with " + command("scale", relay, " --max N") + "."
+		return "More relays may help, unless the database, the broker or the link to it is the limit. Allow them with " +
+			command("scale", relay, " --max N") + "."
 	case limit != "" && limit != string(scaling.LimitMin):
 		return fmt.Sprintf("The limit %s keeps the fleet from growing. %s",
 			limit, plainText(conditions.Action(v1beta1.ConditionScalingLimited, limit)))
 	default:
-		return "Wait if the fleet is growing. Otherwise look for a slow database or broker with " + command("logs", relay, "") + "."
+		return "Wait if the fleet is growing. Otherwise look for " + bottlenecks + "."
 	}
 }
 

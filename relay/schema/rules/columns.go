@@ -95,11 +95,14 @@ func adviseMissing(f facts.Facts, found Finding, candidates map[string][]string)
 	if len(optional) > 0 {
 		advice = append(advice, "to do without a column, set "+list(optional))
 	}
+	found.additive = len(requiredRoles) == 0 && len(candidates) == 0
 	found.Advice, found.Statements = strings.Join(advice, "; "), ddl.AddColumns(f, added...)
+	if !found.additive && f.Losses.HasLostColumn() {
+		found.Advice = problem.DroppedColumnAdvice + "; otherwise " + found.Advice
+	}
 	if f.Caller.IsOwner && len(requiredRoles) > 0 && len(candidates) == 0 { // Name only the columns that stop Apply.
 		found.Details = ddl.Distinct(requiredRoles)
 	}
-	found.additive = len(requiredRoles) == 0 && len(candidates) == 0
 	return found
 }
 
