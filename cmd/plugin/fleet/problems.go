@@ -36,14 +36,19 @@ var States = conditions.States
 type Problem struct {
 	State State `json:"state"`
 	// Condition is empty for a problem of the operator itself.
-	Condition string      `json:"condition,omitempty"`
-	Reason    string      `json:"reason"`
-	Message   string      `json:"message"`
-	Next      string      `json:"next,omitempty"`
-	Since     metav1.Time `json:"since,omitzero"`
+	Condition string `json:"condition,omitempty"`
+	Reason    string `json:"reason"`
+	Message   string `json:"message"`
+	Next      string `json:"next,omitempty"`
+	// Since is when the condition became unhealthy, possibly for another reason.
+	Since metav1.Time `json:"since,omitzero"`
 }
 
 func withAdvice(relay *v1beta1.OutboxRelay, p conditions.Problem) Problem {
+	// A warning changes only the reason of a healthy condition, which leaves its time as it was.
+	if p.Type != "" && !conditions.IsUnhealthy(&p.Condition) {
+		p.LastTransitionTime = metav1.Time{}
+	}
 	return Problem{
 		State:     p.State,
 		Condition: p.Type,
