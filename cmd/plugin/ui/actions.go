@@ -26,7 +26,7 @@ type request struct {
 		UID     types.UID `json:"uid"`
 		Reason  string    `json:"reason"`
 		Pattern string    `json:"pattern"`
-		ID      string    `json:"id"`
+		IDs     []string  `json:"ids"`
 		Discard bool      `json:"discard"`
 	}
 }
@@ -96,12 +96,9 @@ func resume(ctx context.Context, r request) (any, error) {
 
 func startDryRun(ctx context.Context, r request) (any, error) {
 	repair := fleet.Repair{
-		Selection: v1beta1.ReplaySelection{ErrorPattern: r.body.Pattern},
+		Selection: v1beta1.ReplaySelection{ErrorPattern: r.body.Pattern, IDs: r.body.IDs},
 		Reason:    r.body.Reason,
 		Discard:   r.body.Discard,
-	}
-	if r.body.ID != "" {
-		repair.Selection.IDs = []string{r.body.ID}
 	}
 	replay, err := r.cluster.StartDryRun(ctx, r.key, repair)
 	if err != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -31,12 +34,16 @@ func TestInBrowser(t *testing.T) {
 		{"screens", testScreens},
 		{"replay with hostile text", testReplay},
 		{"suspend and resume", testSuspendAndResume},
-		{"read-only below a base path", testReadOnly},
+		{"outcomes of replays", testReplayOutcomes},
+		{"FAILED events stay current", testFailedEventsStayCurrent},
+		{"odd events and their dialogs", testOddEvents},
+		{"frozen and restarted command", testFrozenCommand},
 		{"few rights", testFewRights},
+		{"read-only below a base path", testReadOnly},
 		{"lost connections", testLostConnections},
 		{"many fleets", testManyFleets},
 	}
-	for _, c := range effort.Pick(cases[:3], cases) {
+	for _, c := range effort.Pick(cases[:8], cases) {
 		t.Run(c.name, func(t *testing.T) { c.run(t, chromium) })
 	}
 }
@@ -44,6 +51,7 @@ func TestInBrowser(t *testing.T) {
 const (
 	fleetNames    = "tbody a"
 	fitsTheScreen = "document.documentElement.scrollWidth <= innerWidth"
+	focused       = "(document.activeElement.id || document.activeElement.ariaLabel)"
 	background    = "getComputedStyle(document.body).backgroundColor"
 )
 
@@ -68,20 +76,34 @@ func testScreens(t *testing.T, chromium browser) {
 	b.shows("tbody tr:nth-child(5)", "carts.evnets")
 	b.shows("tbody tr:nth-child(7)", "2 / 2 (1 spare)")
 	b.has(6, `.sparkline .line[d^="M"]`)
+	b.shows("tbody tr:nth-child(4)", "sampled ")
+	b.shows("tbody tr:nth-child(6)", "not sampled while suspended")
+
+	b.click("tbody tr:nth-child(5) a")
+	b.shows("#problems", "TopicUnavailable")
+	b.has(0, "#problems li .muted") // The condition has been healthy all along, so its time says nothing.
+	b.click("nav a")
+	b.click("tbody tr:nth-child(6) a")
+	b.shows(".tiles", "Backlog\n–\nnot sampled while suspended")
+	b.click("nav a")
+	b.has(7, fleetNames)
 
 	b.click("#failed")
 	b.equals(textsOf(fleetNames), "orders|invoices")
 	b.typeIn("[name=namespace]", "shop")
 	b.typeIn("[name=state]", "Behind")
-	b.typeIn("[name=name]", "ord")
-	b.equals("location.search", "?only=failed&namespace=shop&state=Behind&name=ord")
+	b.typeIn("[name=name]", "shop/ord")
+	const filters = "only=failed&namespace=shop&state=Behind&name=shop/ord"
+	b.equals("location.search", "?"+filters)
 	b.do(chromedp.Reload())
 	b.equals(textsOf(fleetNames), "orders")
-	b.equals("[...document.querySelectorAll('.filters [name]')].map(e => e.value)", "ord,shop,Behind")
+	b.equals("[...document.querySelectorAll('.filters [name]')].map(e => e.value)", "shop/ord,shop,Behind")
 	require.Zero(t, s.execs.Load())
 
 	b.typeIn(fleetNames, kb.Enter)
-	b.equals("location.search", "?fleet=shop/orders")
+	b.equals("location.search", "?fleet=shop/orders&"+filters)
+	b.equals("document.querySelector('nav a').search", "?"+filters)
+	b.shows("#problems", "condition BacklogWithinTarget unhealthy for ")
 	b.shows("#problems", "CatchingUp", "about 12:05:05 UTC", "needs no more relays", "EventsFailed", "failed list orders -n shop --context production")
 	b.equals("[...document.querySelectorAll('main > :is(.card, .tiles)')].map(e => e.id || e.className)", "problems,tiles,failed,history,replays,identity")
 	b.equals(textsOf(".tile .figure"), "74 s / 30 s|≈ 110,000|1,520|4 / 4")
@@ -91,7 +113,7 @@ func testScreens(t *testing.T, chromium browser) {
 	b.shows("#relays", "orders-7c9d5-m4vrn\tYes\t1\tworker-3")
 	b.shows("#failed tbody tr:first-child", "not a JSON object", "14", "88203")
 	b.shows("#replays", "ada@example.com", "exists now", "240 of 240 replayed")
-	require.EqualValues(t, 3, s.cluster.watches.Load())
+	require.Eventually(t, func() bool { return s.cluster.watches.Load() == 3 }, patience, 20*time.Millisecond)
 
 	b.equals(background, "rgb(245, 246, 248)")
 	b.emulate(375, "dark")
@@ -114,7 +136,8 @@ func testSuspendAndResume(t *testing.T, chromium browser) {
 	}
 	b := chromium.open(t, startSite(t, Options{Flags: []string{"--kubeconfig", "my clusters"}}), pageOf(relay))
 	b.click("#suspend")
-	b.has(1, "dialog[open]")
+	b.shows("dialog[open] h2", "Suspend "+relay.Namespace+"/orders?")
+	b.has(0, "#undo-warning")
 	b.do(chromedp.KeyEvent(kb.Escape))
 	b.has(0, "dialog")
 	require.False(t, isSuspended())
@@ -125,6 +148,16 @@ func testSuspendAndResume(t *testing.T, chromium browser) {
 		b.has(0, "dialog")
 		require.Equal(t, verb == "suspend", isSuspended())
 	}
+
+	b.click("#suspend")
+	for _, tool := range [][2]string{{"argocd-controller", "Argo CD will undo this"}, {"kustomize-controller", "Flux will undo this"}} {
+		manifest := fmt.Sprintf(`{"apiVersion": %q, "kind": "OutboxRelay", "spec": {"suspend": false}}`, v1beta1.GroupVersion)
+		apply := client.RawPatch(types.ApplyPatchType, []byte(manifest))
+		require.NoError(t, plugintest.Admin.Patch(t.Context(), relay, apply, client.FieldOwner(tool[0]), client.ForceOwnership))
+		b.shows("#undo-warning", tool[1], "Change it in Git")
+	}
+	b.click("#cancel")
+	b.has(0, "dialog")
 
 	plugintest.Deployment(t, relay)
 	b.expectsFailedRequests = true
@@ -196,6 +229,9 @@ func testReplay(t *testing.T, chromium browser) {
 	b.has(0, "dialog")
 	replay = &replaysOf(t, relay)[0]
 	require.True(t, replay.Spec.Execute)
+	b.shows("#replays .badge", "Started")
+	b.equals(focused, "replays")
+	b.equals("document.querySelector('#replays .badge').getBoundingClientRect().bottom < innerHeight", true)
 	require.EqualValues(t, 2, s.execs.Load(), "once for each load of the page")
 	finishReplay(t, replay, 2)
 	require.Eventually(t, func() bool { return s.execs.Load() == 3 }, patience, 20*time.Millisecond, "and once after a replay")
@@ -204,7 +240,7 @@ func testReplay(t *testing.T, chromium browser) {
 	s.failed.Store(new(failures(maxGroupedEvents+5, 1, hostile)))
 	relay.Status.Backlog.Failed = new(int64(maxGroupedEvents + 5))
 	require.NoError(t, plugintest.Admin.Status().Update(t.Context(), relay))
-	b.shows("#failed", "Only the oldest 1,000 events are grouped")
+	b.shows("#failed", "Only the oldest 1,000 events are grouped", "FAILED events: 1,005 sampled")
 	b.shows(".tiles", "Backlog\n1,512", "1,500 blocked, oldest unsent 10 min", "Backlog age / target")
 	b.shows("#replays", "admin\t"+hostile+"\tComplete 2 of 2 replayed", hostile+"\tby another user")
 	for _, section := range []string{"#problems", "#scaling", "#failed"} {
@@ -223,6 +259,129 @@ func testReplay(t *testing.T, chromium browser) {
 		return r.Spec.Discard && slices.Equal(r.Spec.Selection.IDs, []string{"8"})
 	}))
 	b.has(0, "#injected")
+}
+
+func testReplayOutcomes(t *testing.T, chromium browser) {
+	t.Helper()
+	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", nil)
+	replay := createReplay(t, relay, "ada@example.com", strings.Repeat("The topic exists again, so retry. ", 8))
+	b := chromium.open(t, startSite(t, Options{}), pageOf(relay))
+	b.emulate(900, "light")
+	b.shows("#replays td:has(.good)", "Complete 240 of 240 replayed")
+	const linesOfWho = "(r => (r.selectNodeContents(document.querySelector('td.who')), r.getClientRects().length))(new Range())"
+	b.equals(linesOfWho, 1)
+	for _, c := range []struct {
+		failedAgain, pending *int64
+		want                 string
+	}{
+		{new(int64(0)), new(int64(3)), "Requeued 240 of 240 replayed, 3 not published yet"},
+		{new(int64(2)), new(int64(0)), "Failed again 240 of 240 replayed, 2 failed again"},
+		{nil, nil, "Requeued 240 of 240 replayed"},
+	} {
+		replay.Status.FailedAgain, replay.Status.Pending = c.failedAgain, c.pending
+		require.NoError(t, plugintest.Admin.Status().Update(t.Context(), replay))
+		b.shows("#replays", c.want)
+		b.has(0, "#replays .good")
+	}
+}
+
+func testFailedEventsStayCurrent(t *testing.T, chromium browser) {
+	t.Helper()
+	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", func(r *v1beta1.OutboxRelay) {
+		setFailed(r, 7)
+		r.Spec.Suspend, r.Status.Backlog.SampledAt = true, new(metav1.NewTime(time.Now().Add(-150*time.Minute)))
+	})
+	s := startSite(t, Options{})
+	b := chromium.open(t, s, pageOf(relay))
+	b.expectsFailedRequests = true
+	b.shows("#failed", "FAILED events: 7 sampled 2 h ago", "is suspended")
+
+	s.failed.Store(new(failures(8, 1, "too large")))
+	relay.Spec.Suspend = false
+	require.NoError(t, plugintest.Admin.Update(t.Context(), relay))
+	b.shows("#failed", "FAILED events: 8 listed", "too large")
+
+	s.failed.Store(new(failures(2, 1, "invalid name")))
+	b.elapse(refreshInterval)
+	b.shows("#failed", "FAILED events: 2 listed", "invalid name")
+
+	before := s.execs.Load()
+	s.cluster.token.Store("second")
+	s.cluster.CloseClientConnections()
+	b.shows(".banner", "log in again")
+	require.Eventually(t, func() bool { return s.execs.Load() > before }, patience, 20*time.Millisecond)
+	s.failed.Store(new(failures(3, 1, "invalid name")))
+	s.cluster.logIn(t, "production", "second")
+	b.has(0, ".banner")
+	b.shows("#failed", "FAILED events: 3 listed")
+
+	b.do(chromedp.EmulateViewport(1200, 100))
+	b.equals("document.querySelector('#failed').getBoundingClientRect().top > innerHeight", true)
+	s.failed.Store(new(failures(0, 1, "")))
+	b.elapse(refreshInterval)
+	b.awaitHeartbeat()
+	b.shows("#failed", "FAILED events: 3 listed") // Out of view, the card asks no relay.
+	b.emulate(1200, "light")
+	b.shows("#failed", "FAILED events: 0", "No event is FAILED")
+}
+
+func testOddEvents(t *testing.T, chromium browser) {
+	t.Helper()
+	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", func(r *v1beta1.OutboxRelay) { setFailed(r, 6) })
+	s := startSite(t, Options{})
+	odd := failures(1, 100, strings.Repeat("long error ", 450)+hostile)
+	odd[0].Topic, odd[0].Key = new("orders "), new("a b\n\u202e"+hostile)
+	s.failed.Store(new(slices.Concat(failures(5, 1, ""), odd)))
+	b := chromium.open(t, s, pageOf(relay))
+	b.emulate(900, "light")
+	b.shows("#failed", "1, 8, 15 and 2 more", "Show all")
+	b.equals("document.querySelector('#failed').offsetHeight < 500", true)
+	b.click("#failed tr:first-child .fold")
+	b.click("#failed tr:last-child .fold")
+	b.shows("#failed", "1, 8, 15, 22, 29", hostile)
+	b.click("#failed tr:last-child .fold")
+
+	b.click("[aria-label='Open event 100']")
+	b.equals(textsOf("dialog mark"), "line break|U+202E|space")
+	b.shows("dialog", "a bline breakU+202E"+hostile, "ordersspace", "Show all")
+	b.has(0, "#injected")
+	b.click("#discard-event")
+	b.shows("dialog h2", "Discard FAILED events of "+relay.Namespace+"/orders?")
+	b.typeIn("[name=reason]", "not needed\r")
+	b.shows("#replays", "Discard, ", "Dry run")
+	b.equals(focused, "cancel")
+	require.NoError(t, plugintest.Admin.Delete(t.Context(), &replaysOf(t, relay)[0]))
+	b.shows("dialog", "The dry run was deleted")
+	b.click("#cancel")
+	b.equals(focused, "Open event 100")
+
+	b.click("#failed tr:first-child button:not(.link)")
+	b.typeIn("[name=reason]", "try again\r")
+	b.shows("dialog", "The dry run is counting", "--id 1,8,15,22,29")
+	require.Equal(t, []string{"1", "8", "15", "22", "29"}, replaysOf(t, relay)[0].Spec.Selection.IDs)
+}
+
+func testFrozenCommand(t *testing.T, chromium browser) {
+	t.Helper()
+	s := startSite(t, Options{Token: "FIRST"})
+	b := chromium.open(t, s, "/")
+	b.expectsFailedRequests = true
+	b.equals(textsOf("header .badge"), "Live")
+	b.awaitHeartbeat()
+
+	s.frozen.Lock()
+	thaw := sync.OnceFunc(s.frozen.Unlock)
+	defer thaw()
+	b.elapse(silenceLimit)
+	b.equals(textsOf("header .badge"), "Not live")
+	b.shows(".banner", "if it is paused", "retries by itself")
+	thaw()
+	b.equals(textsOf("header .badge"), "Live")
+
+	s.stop()
+	s.serve(t, Options{Token: "SECOND"})
+	b.shows(".banner", "no longer serves this page", "open its new address")
+	b.equals(textsOf(".banner")+".includes('retries')", false)
 }
 
 func testReadOnly(t *testing.T, chromium browser) {
@@ -272,6 +431,13 @@ func testFewRights(t *testing.T, chromium browser) {
 	b.click("#suspend")
 	b.click("#confirm")
 	b.shows("dialog [role=alert]", "patch")
+	b.equals(focused, "cancel")
+	b.click("#cancel")
+	b.has(0, "dialog")
+	b.click("#replay-all")
+	b.typeIn("[name=reason]", "not allowed\r")
+	b.shows("dialog [role=alert]", "create", "outboxreplays")
+	require.Empty(t, replaysOf(t, relay))
 }
 
 func testLostConnections(t *testing.T, chromium browser) {
@@ -335,5 +501,5 @@ func testManyFleets(t *testing.T, chromium browser) {
 	b.equals(textsOf("#not-ready .figure"), changed)
 	b.equals(textsOf("tbody tr:first-child a"), fleets[len(fleets)-changed].Name)
 	chromium.open(t, s, "/?state=NotReady").has(changed, fleetNames)
-	require.EqualValues(t, 4, s.cluster.requests.Load(), "two checks at the start, one list and one watch, apart from the Leases")
+	require.EqualValues(t, 3, s.cluster.requests.Load(), "one check at the start, one list and one watch, apart from the Leases")
 }

@@ -16,7 +16,6 @@ import (
 
 const (
 	maxGroupedEvents = 1000
-	maxExamples      = 3
 	// maxPatternLength is the limit of an OutboxReplay's selection.errorPattern.
 	maxPatternLength = 200
 )
@@ -32,10 +31,10 @@ type failedGroup struct {
 	Pattern string    `json:"pattern"`
 	Count   int       `json:"count"`
 	Newest  time.Time `json:"newest,omitzero"`
-	// Blocked counts the later events that this group blocks. Examples are the ids of the FAILED
-	// events that block the most.
-	Blocked  int64    `json:"blocked"`
-	Examples []string `json:"examples"`
+	// Blocked counts the later events that this group blocks.
+	Blocked int64 `json:"blocked"`
+	// IDs begins with the events that block the most.
+	IDs []string `json:"ids"`
 }
 
 func (s *Server) failedGroups(ctx context.Context, r request) (any, error) {
@@ -73,9 +72,7 @@ func groupByError(events []fleet.FailedEvent) (all failedEvents) {
 		}
 		group.Blocked += ptr.Deref(event.Blocked, 0)
 		group.Count++
-		if group.Count <= maxExamples {
-			group.Examples = append(group.Examples, event.ID)
-		}
+		group.IDs = append(group.IDs, event.ID)
 		if event.FailedAt != nil && event.FailedAt.After(group.Newest) {
 			group.Newest = *event.FailedAt
 		}

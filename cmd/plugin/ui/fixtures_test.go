@@ -141,7 +141,7 @@ func failures(count, firstID int, text string) (events []fleet.FailedEvent) {
 	return events
 }
 
-func createReplay(t *testing.T, relay *v1beta1.OutboxRelay, who, why string) {
+func createReplay(t *testing.T, relay *v1beta1.OutboxRelay, who, why string) *v1beta1.OutboxReplay {
 	t.Helper()
 	replay := &v1beta1.OutboxReplay{
 		ObjectMeta: metav1.ObjectMeta{Namespace: relay.Namespace, GenerateName: relay.Name + "-"},
@@ -153,6 +153,7 @@ func createReplay(t *testing.T, relay *v1beta1.OutboxRelay, who, why string) {
 	require.NoError(t, plugintest.Admin.Create(t.Context(), replay))
 	t.Cleanup(func() { require.NoError(t, plugintest.Admin.Delete(context.WithoutCancel(t.Context()), replay)) })
 	finishReplay(t, replay, 240)
+	return replay
 }
 
 // finishReplay plays the operator, for a dry run or a replay.
@@ -164,6 +165,7 @@ func finishReplay(t *testing.T, replay *v1beta1.OutboxReplay, count int64) {
 	}
 	if replay.Spec.Execute {
 		replay.Status.Replayed, replay.Status.Conditions[0].Reason = &count, "Replayed"
+		replay.Status.FailedAgain, replay.Status.Pending = new(int64(0)), new(int64(0))
 	}
 	require.NoError(t, plugintest.Admin.Status().Update(t.Context(), replay))
 }

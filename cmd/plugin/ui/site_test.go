@@ -5,6 +5,7 @@ import (
 	"encoding/pem"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -92,6 +93,31 @@ type site struct {
 
 	failed atomic.Pointer[[]fleet.FailedEvent]
 	execs  atomic.Int64
+	// frozen stops the server's writes while a test holds it, and leaves its connections open.
+	frozen sync.RWMutex
+}
+
+type freezableListener struct {
+	net.Listener
+
+	frozen *sync.RWMutex
+}
+
+func (l freezableListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return freezableConn{conn, l.frozen}, err
+}
+
+type freezableConn struct {
+	net.Conn
+
+	frozen *sync.RWMutex
+}
+
+func (c freezableConn) Write(p []byte) (int, error) {
+	c.frozen.RLock()
+	defer c.frozen.RUnlock()
+	return c.Conn.Write(p)
 }
 
 func startSite(t *testing.T, options Options) *site {
@@ -121,7 +147,7 @@ func (s *site) serve(t *testing.T, options Options) {
 	s.url, s.address = server.URL(listener), listener.Addr().String()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context())) // Tabs close first, or they would log the lost connection.
 	var serving sync.WaitGroup
-	serving.Go(func() { assert.NoError(t, server.Serve(ctx, listener)) })
+	serving.Go(func() { assert.NoError(t, server.Serve(ctx, freezableListener{listener, &s.frozen})) })
 	s.stop = func() {
 		cancel()
 		serving.Wait()

@@ -17,7 +17,8 @@ type parts map[string]any
 
 // stream sends the page's data to a browser tab as server-sent events: first all parts, then the
 // changed ones, with null for a part that is gone. It looks for changes on a timer, because a
-// status can become outdated without any change in the cluster.
+// status can become outdated without any change in the cluster. If nothing has changed, it sends an
+// empty message as a heartbeat, so that the page notices when this process is frozen.
 func (s *Server) stream(w http.ResponseWriter, r *http.Request) {
 	render := s.overview
 	if query := r.URL.Query(); query.Has("fleet") {
@@ -61,9 +62,6 @@ func (sent sentParts) update(w http.ResponseWriter, current parts) error {
 			delete(sent, name)
 			changes[name] = nil
 		}
-	}
-	if len(changes) == 0 {
-		return nil
 	}
 	fmt.Fprint(w, "data: ")
 	if err := json.NewEncoder(w).Encode(changes); err != nil {

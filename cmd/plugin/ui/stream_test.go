@@ -15,6 +15,6 @@ func TestOnlyChangesAreSent(t *testing.T) {
 		return recorder.Body.String()
 	}
 	require.Equal(t, "data: {\"a\":1,\"b\":2,\"c\":3}\n\n", update(parts{"a": 1, "b": 2, "c": 3}))
-	require.Empty(t, update(parts{"a": 1, "b": 2, "c": 3}))
+	require.Equal(t, "data: {}\n\n", update(parts{"a": 1, "b": 2, "c": 3}))
 	require.Equal(t, "data: {\"b\":\"x\\n\\ny\",\"c\":null}\n\n", update(parts{"a": 1, "b": "x\n\ny"}))
 }

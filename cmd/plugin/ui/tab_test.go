@@ -13,6 +13,7 @@ import (
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -81,9 +82,47 @@ func (chromium browser) open(t *testing.T, s *site, query string) *tab {
 			return b.expectsFailedRequests && strings.HasPrefix(text, "Failed to load resource")
 		}))
 	})
+	_, err := chromedp.Call(ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: holdLongTimers})
+	require.NoError(t, err)
 	b.emulate(1200, "light")
 	b.do(chromedp.Navigate(site + query))
 	return b
+}
+
+// holdLongTimers keeps the page's timeouts of 15 s and more from firing until a test calls elapse.
+// No test has to wait for them, and a busy machine cannot set them off.
+const holdLongTimers = `{
+	const set = setTimeout, clear = clearTimeout;
+	window.held = new Map();
+	window.setTimeout = (run, delay) => {
+		if (!(delay >= 15000)) return set(run, delay);
+		const id = set(() => {});
+		held.set(id, { run, delay });
+		return id;
+	};
+	window.clearTimeout = (id) => held.delete(id) || clear(id);
+}`
+
+// The page's timeouts for a message of the stream, and for reading the FAILED events again.
+const silenceLimit, refreshInterval = 15 * time.Second, 30 * time.Second
+
+// timer is a script for the id of the held timeout of this length.
+func timer(delay time.Duration) string {
+	return fmt.Sprintf("[...held.keys()].find(id => held.get(id).delay === %d)", delay.Milliseconds())
+}
+
+// elapse waits until the page has set a timeout of this length, and fires it.
+func (b *tab) elapse(delay time.Duration) {
+	b.t.Helper()
+	b.equals("(id => { const due = held.get(id); held.delete(id); due?.run(); return Boolean(due) })("+timer(delay)+")", true)
+}
+
+// awaitHeartbeat waits until a message of the stream has restarted the page's timeout.
+func (b *tab) awaitHeartbeat() {
+	b.t.Helper()
+	before, err := b.evaluate(timer(silenceLimit))
+	require.NoError(b.t, err)
+	b.equals(timer(silenceLimit)+" > "+before, true)
 }
 
 func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {

@@ -13,10 +13,15 @@ function App() {
   return <Screen key={address.fleet ?? ""} address={address} />;
 }
 
+const CONNECTION_ERRORS = {
+  lost: "the connection to kubectl relayfleet ui is lost: if it is paused, continue it, and if it has ended, start it again and open its new address",
+  refused: "kubectl relayfleet ui no longer serves this page: if it was started again, open its new address, or else reload the page",
+};
+
 function Screen({ address }) {
-  const { parts, isConnected } = useStream(address.fleet);
+  const { parts, connection } = useStream(address.fleet);
   const { session, cluster } = parts;
-  const error = isConnected ? cluster?.error : "the connection to kubectl relayfleet ui is lost: if it has ended, start it again and open its new address";
+  const error = CONNECTION_ERRORS[connection] ?? cluster?.error;
   useEffect(() => {
     document.title = `${address.fleet ?? "Fleets"} · Relayfleet`;
   }, []);
@@ -28,11 +33,11 @@ function Screen({ address }) {
         {session?.readOnly && <span class="badge">Read-only</span>}
         {cluster?.loaded && <span class={`badge last ${error ? "bad" : "good"}`}>{error ? "Not live" : "Live"}</span>}
       </header>
-      {error && <p class="banner" role="alert"><b>This page is not live.</b> {sentence(error)} The page retries by itself.</p>}
+      {error && <p class="banner" role="alert"><b>This page is not live.</b> {sentence(error)}{connection !== "refused" && " The page retries by itself."}</p>}
       <main class={error ? "stale" : ""}>
         {session?.notes?.map((note) => <p class="note">{note}</p>)}
         {!cluster?.loaded ? <p class="empty">Loading…</p>
-          : address.fleet ? <Fleet name={address.fleet} parts={parts} />
+          : address.fleet ? <Fleet address={address} parts={parts} />
           : <Overview filters={address} parts={parts} />}
       </main>
     </>

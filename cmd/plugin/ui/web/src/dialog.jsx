@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { command } from "./format.js";
+import { command, fullName } from "./format.js";
 import { post } from "./server.js";
 import { Failure, WithCode } from "./widgets.jsx";
 
@@ -9,6 +9,11 @@ export function Dialog({ title, equivalent, confirm, canConfirm = true, whileBus
   const dialog = useRef();
   const [{ isBusy, error }, setRequest] = useState({});
   useLayoutEffect(() => dialog.current.showModal(), []);
+  // A control loses the focus when a request disables it, or when the next step removes it.
+  useLayoutEffect(() => {
+    const focused = document.activeElement;
+    if (focused.disabled || !dialog.current.contains(focused)) dialog.current.querySelector("#cancel").focus();
+  }, [isBusy, canConfirm]);
   const close = () => dialog.current?.close();
   async function submit(event) {
     event.preventDefault();
@@ -41,8 +46,8 @@ const TEXTS = {
 export function SuspendDialog({ session, fleet, verb, undoWarning, onClose }) {
   const { label, effect, whileBusy } = TEXTS[verb];
   return (
-    <Dialog title={`${label} ${fleet.name}?`} equivalent={command(session, fleet, verb)} confirm={label} whileBusy={whileBusy} onClose={onClose}
-      onConfirm={(close) => post(`fleets/${fleet.namespace}/${fleet.name}/${verb}`, { uid: fleet.uid }).then(close)}>
+    <Dialog title={`${label} ${fullName(fleet)}?`} equivalent={command(session, fleet, verb)} confirm={label} whileBusy={whileBusy} onClose={onClose}
+      onConfirm={(close) => post(`fleets/${fullName(fleet)}/${verb}`, { uid: fleet.uid }).then(close)}>
       <p>{effect}</p>
       {undoWarning && <p id="undo-warning" class="note" role="status"><WithCode text={undoWarning} /></p>}
     </Dialog>

@@ -1,8 +1,8 @@
 import { useEffect, useState } from "preact/hooks";
 import { Dialog } from "./dialog.jsx";
-import { command, count, number, since, UNKNOWN } from "./format.js";
+import { command, count, fullName, number, since, UNKNOWN } from "./format.js";
 import { get } from "./server.js";
-import { Facts, Failure } from "./widgets.jsx";
+import { Facts, Failure, Literal } from "./widgets.jsx";
 
 // EventLinks open FAILED events by their ids.
 export const EventLinks = ({ ids, onOpen }) =>
@@ -12,13 +12,13 @@ export const EventLinks = ({ ids, onOpen }) =>
 export function EventDialog({ session, fleet, id, now, onRepair, onClose }) {
   const [{ event, error }, setAnswer] = useState({});
   useEffect(() => {
-    get(`fleets/${fleet.namespace}/${fleet.name}/event?${new URLSearchParams({ id })}`)
+    get(`fleets/${fullName(fleet)}/event?${new URLSearchParams({ id })}`)
       .then((event) => setAnswer({ event }), (failure) => setAnswer({ error: failure.message }));
   }, [id]);
   const actions = onRepair && event && (
     <>
-      <button id="discard-event" type="button" onClick={() => onRepair({ id, discard: true })}>Discard…</button>
-      <button id="replay-event" type="button" class="primary" onClick={() => onRepair({ id })}>Replay…</button>
+      <button id="discard-event" type="button" onClick={() => onRepair({ ids: [id], discard: true })}>Discard…</button>
+      <button id="replay-event" type="button" class="primary" onClick={() => onRepair({ ids: [id] })}>Replay…</button>
     </>
   );
   return (
@@ -29,13 +29,15 @@ export function EventDialog({ session, fleet, id, now, onRepair, onClose }) {
   );
 }
 
+const literal = (text) => (text == null ? UNKNOWN : text === "" ? <mark>empty</mark> : <Literal text={text} />);
+
 const factsOf = (event, fleet, now) => ({
-  Error: <code>{event.error || "No error is recorded"}</code>,
+  Error: <Literal text={event.error || "No error is recorded"} />,
   "Events waiting behind it": count(event.blocked, fleet.countLimit),
   Attempts: number(event.attempts),
   Failed: event.failedAt ? `${since(event.failedAt, now)} ago` : UNKNOWN,
-  Key: event.key ?? UNKNOWN,
-  Topic: event.topic ?? fleet.topic,
-  "Event id": event.event ?? UNKNOWN,
+  Key: literal(event.key),
+  Topic: literal(event.topic ?? fleet.topic),
+  "Event id": literal(event.event),
   "Payload bytes": number(event.payloadBytes),
 });

@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { Link } from "./address.jsx";
 import { Chart } from "./chart.jsx";
 import { SuspendDialog } from "./dialog.jsx";
@@ -8,36 +8,54 @@ import { count, duration, epoch, number, sentence, since, UNKNOWN } from "./form
 import { age, HOUR, rate, relays, span, steps } from "./history.js";
 import { ReplayDialog, Replays } from "./replay.jsx";
 import { useNow } from "./server.js";
-import { Advice, Age, Backlog, Card, Facts, RelayCount, State, Table, Watched } from "./widgets.jsx";
+import { Advice, Age, Backlog, Card, Facts, RelayCount, Sampled, State, Table, Watched, WhyNoBacklog } from "./widgets.jsx";
 
-export const Fleet = ({ name, parts }) => (
+export const Fleet = ({ address, parts }) => (
   <>
-    <nav><Link to={{}}>← All fleets</Link></nav>
+    <nav><Link to={{ ...address, fleet: "" }}>← All fleets</Link></nav>
     {parts.fleet ? <Details key={parts.fleet.uid} {...parts} /> : (
       <>
-        <h1>{name}</h1>
+        <h1>{address.fleet}</h1>
         <p class="card empty" role="alert">This fleet does not exist, or is outside the namespaces or the label selector of this page. It may have been deleted.</p>
       </>
     )}
   </>
 );
 
-function Details({ session, fleet, scaling, relays, replays, undoWarning }) {
-  const now = useNow();
+// useDialog returns the focus to where the first dialog was opened. The browser cannot do that if
+// one dialog has replaced another.
+function useDialog() {
   const [dialog, setDialog] = useState();
-  const shared = { session, fleet, onClose: () => setDialog() };
-  const onOpen = (id) => setDialog({ verb: "open", id });
-  const onRepair = !session.readOnly && ((selection) => setDialog({ verb: "replay", selection }));
+  const returnTo = useRef();
+  function open(next) {
+    if (!dialog) returnTo.current = document.activeElement;
+    setDialog(next);
+  }
+  function close() {
+    setDialog();
+    returnTo.current.focus();
+  }
+  return { dialog, open, close, returnTo };
+}
+
+function Details({ session, cluster, fleet, scaling, relays, replays, undoWarning }) {
+  const now = useNow();
+  const { dialog, open, close, returnTo } = useDialog();
+  const shared = { session, fleet, onClose: close };
+  const onOpen = (id) => open({ verb: "open", id });
+  const onRepair = !session.readOnly && ((selection) => open({ verb: "replay", selection }));
+  // The focus scrolls the new replay into view.
+  const onStarted = () => (returnTo.current = document.getElementById("replays"));
   const verb = fleet.suspended ? "resume" : "suspend";
   return (
     <>
       <div class="heading">
         <h1><span class="muted">{fleet.namespace} / </span>{fleet.name} <State state={fleet.state} /></h1>
-        {!session.readOnly && <button id={verb} onClick={() => setDialog({ verb })}>{fleet.suspended ? "Resume…" : "Suspend…"}</button>}
+        {!session.readOnly && <button id={verb} onClick={() => open({ verb })}>{fleet.suspended ? "Resume…" : "Suspend…"}</button>}
       </div>
       <Problems fleet={fleet} now={now} />
       <Figures fleet={fleet} now={now} />
-      {fleet.failed > 0 && <FailedEvents fleet={fleet} replays={replays} now={now} onOpen={onOpen} onReplay={onRepair && ((pattern) => onRepair({ pattern }))} />}
+      {fleet.failed > 0 && <FailedEvents fleet={fleet} replays={replays} cluster={cluster} now={now} onOpen={onOpen} onReplay={onRepair} />}
       <LastHour fleet={fleet} decisions={scaling?.recent ?? []} now={now} />
       <div class="pair">
         <Scaling scaling={scaling} now={now} />
@@ -45,7 +63,7 @@ function Details({ session, fleet, scaling, relays, replays, undoWarning }) {
       </div>
       <Replays section={replays} now={now} />
       {fleet.table && <Identity fleet={fleet} />}
-      {dialog && (dialog.verb === "replay" ? <ReplayDialog {...shared} {...dialog.selection} replays={replays} />
+      {dialog && (dialog.verb === "replay" ? <ReplayDialog {...shared} {...dialog.selection} replays={replays} onStarted={onStarted} />
         : dialog.verb === "open" ? <EventDialog {...shared} id={dialog.id} now={now} onRepair={onRepair} />
         : <SuspendDialog {...shared} verb={dialog.verb} undoWarning={undoWarning} />)}
     </>
@@ -53,6 +71,7 @@ function Details({ session, fleet, scaling, relays, replays, undoWarning }) {
 }
 
 // Problems begins with the cause of the fleet's state, which need not be a problem: the fleet may be publishing, or suspended.
+// A problem's time is that of its condition, whose reason may have changed since.
 function Problems({ fleet, now }) {
   const problems = fleet.problems ?? [];
   const cause = problems.find((problem) => problem.reason === fleet.reason) ?? fleet;
@@ -64,7 +83,7 @@ function Problems({ fleet, now }) {
           <li key={problem.reason}>
             <p>
               {problem !== cause && <State state={problem.state} />} <b>{problem.reason}:</b> {problem.message}
-              {problem.since && <span class="muted"> · for {since(problem.since, now)}</span>}
+              {problem.since && <span class="muted"> · {problem.condition && `condition ${problem.condition} unhealthy `}for {since(problem.since, now)}</span>}
             </p>
             <Advice text={problem.next} />
           </li>
@@ -75,19 +94,21 @@ function Problems({ fleet, now }) {
 }
 
 const Tile = ({ label, note, children }) => (
-  <div class="tile"><dt class="muted">{label}</dt><dd><span class="figure">{children}</span>{note && <small>{note}</small>}</dd></div>
+  <div class="tile"><dt class="muted">{label}</dt><dd><span class="figure">{children}</span>{note}</dd></div>
 );
 
-const Figures = ({ fleet, now }) => (
-  <dl class="tiles">
-    <Tile label="Backlog age / target" note={fleet.sampledAt && `sampled ${since(fleet.sampledAt, now)} ago`}><Age fleet={fleet} /></Tile>
-    <Tile label="Backlog" note={fleet.blocked > 0 && <span class="over">{count(fleet.blocked, fleet.countLimit)} blocked, oldest unsent {duration(fleet.oldestUnsentSeconds)}</span>}>
-      <Backlog fleet={fleet} />
-    </Tile>
-    <Tile label="Events/s">{number(fleet.eventsPerSecond)}</Tile>
-    <Tile label="Relays ready"><RelayCount fleet={fleet} /></Tile>
-  </dl>
-);
+function Figures({ fleet, now }) {
+  const sampled = <Sampled fleet={fleet} now={now} />;
+  const blocked = fleet.blocked > 0 && <small class="over">{count(fleet.blocked, fleet.countLimit)} blocked, oldest unsent {duration(fleet.oldestUnsentSeconds)}</small>;
+  return (
+    <dl class="tiles">
+      <Tile label="Backlog age / target" note={sampled}><Age fleet={fleet} /></Tile>
+      <Tile label="Backlog" note={fleet.waiting == null ? <WhyNoBacklog fleet={fleet} /> : <>{blocked}{sampled}</>}><Backlog fleet={fleet} /></Tile>
+      <Tile label="Events/s" note={fleet.eventsPerSecond != null && sampled}>{number(fleet.eventsPerSecond)}</Tile>
+      <Tile label="Relays ready"><RelayCount fleet={fleet} /></Tile>
+    </dl>
+  );
+}
 
 const Identity = ({ fleet }) => (
   <Card id="identity" title="About this fleet">

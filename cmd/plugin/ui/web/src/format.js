@@ -7,6 +7,8 @@ export const number = (value) => (value == null ? UNKNOWN : numbers.format(value
 // A count that has reached its limit is a lower bound.
 export const count = (value, limit) => number(value) + (limit && value >= limit ? "+" : "");
 
+export const fullName = (fleet) => `${fleet.namespace}/${fleet.name}`;
+
 export const plural = (value, noun) => `${number(value)} ${noun}${value === 1 ? "" : "s"}`;
 
 export function duration(seconds) {

@@ -1,9 +1,9 @@
 import { useState } from "preact/hooks";
 import { changeAddress, Link } from "./address.jsx";
-import { count, number, plural } from "./format.js";
+import { count, fullName, number, plural } from "./format.js";
 import { useNow } from "./server.js";
 import { Sparkline } from "./sparkline.jsx";
-import { Age, Backlog, RelayCount, State, Table } from "./widgets.jsx";
+import { Age, Backlog, RelayCount, Sampled, State, Table, WhyNoBacklog } from "./widgets.jsx";
 
 const TOTALS = [
   { id: "not-ready", label: "Not ready", tone: "bad" },
@@ -15,14 +15,12 @@ const TOTALS = [
 // Drawing 1,000 rows each second would make typing slow, and the worst fleets come first.
 const FIRST_ROWS = 100;
 
-const keyOf = (fleet) => `${fleet.namespace}/${fleet.name}`;
-
 export function Overview({ filters, parts }) {
   const { namespace, state, only, name = "" } = filters;
   const all = parts.order.map((key) => parts[key]);
   const inNamespace = all.filter((fleet) => !namespace || fleet.namespace === namespace);
   const matching = inNamespace.filter((fleet) =>
-    (!state || fleet.state === state) && (!only || fleet.totals[only]) && fleet.name.includes(name.trim().toLowerCase()));
+    (!state || fleet.state === state) && (!only || fleet.totals[only]) && fullName(fleet).includes(name.trim().toLowerCase()));
   const namespaces = [...new Set([...all.map((fleet) => fleet.namespace), namespace])].filter(Boolean).sort();
   return (
     <>
@@ -36,7 +34,7 @@ export function Overview({ filters, parts }) {
           <Filter name="state" label="State" all="All states" value={state} options={parts.states} />
           <span class="muted last" role="status">{matching.length < all.length && `${number(matching.length)} of `}{plural(all.length, "fleet")}</span>
         </div>
-        {matching.length > 0 ? <Fleets fleets={matching} />
+        {matching.length > 0 ? <Fleets fleets={matching} filters={filters} />
           : all.length > 0 ? <p class="empty">No fleet matches. <Link to={{}}>Clear the filters</Link></p>
           : <p class="empty">There is no fleet yet. Each OutboxRelay that you apply appears here.</p>}
       </section>
@@ -65,14 +63,14 @@ const Filter = ({ name, label, all, value = "", options }) => (
   </select>
 );
 
-function Fleets({ fleets }) {
+function Fleets({ fleets, filters }) {
   const now = useNow();
   const [showsAll, setShowsAll] = useState(false);
   const columns = [
-    { title: "Fleet", class: "lead name", cell: (f) => <><Link to={{ fleet: keyOf(f) }}>{f.name}</Link><small>{f.namespace}</small></> },
+    { title: "Fleet", class: "lead name", cell: (f) => <><Link to={{ fleet: fullName(f), ...filters }}>{f.name}</Link><small>{f.namespace}</small></> },
     { title: "State", class: "lead", cell: (f) => <><State state={f.state} />{f.state !== "Publishing" && <small class="clamp" title={f.message}>{f.reason}: {f.message}</small>}</> },
-    { title: "Backlog age / target", class: "number", cell: (f) => <Age fleet={f} /> },
-    { title: "Backlog", class: "number", cell: (f) => <><Backlog fleet={f} />{f.blocked > 0 && <small class="over">{count(f.blocked, f.countLimit)} blocked</small>}</> },
+    { title: "Backlog age / target", class: "number", cell: (f) => <><Age fleet={f} /><Sampled fleet={f} now={now} /></> },
+    { title: "Backlog", class: "number", cell: (f) => <><Backlog fleet={f} /><WhyNoBacklog fleet={f} />{f.blocked > 0 && <small class="over">{count(f.blocked, f.countLimit)} blocked</small>}</> },
     { title: "FAILED", class: "number", cell: (f) => <span class={f.failed ? "over" : ""}>{count(f.failed, f.countLimit)}</span> },
     { title: "Events/s, last hour", class: "number double", cell: (f) => <>{number(f.eventsPerSecond)}<Sparkline history={f.history} now={now} /></> },
     { title: "Relays", class: "number", cell: (f) => <RelayCount fleet={f} /> },
@@ -80,7 +78,7 @@ function Fleets({ fleets }) {
   const shown = showsAll ? fleets : fleets.slice(0, FIRST_ROWS);
   return (
     <>
-      <Table label="Fleets, worst first" columns={columns} rows={shown} keyOf={keyOf} />
+      <Table label="Fleets, worst first" columns={columns} rows={shown} keyOf={fullName} />
       {shown.length < fleets.length && <p class="empty"><button id="show-all" onClick={() => setShowsAll(true)}>Show all {number(fleets.length)}</button></p>}
     </>
   );

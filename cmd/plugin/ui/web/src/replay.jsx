@@ -1,21 +1,36 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Dialog } from "./dialog.jsx";
-import { command, number, plural, sentence, since } from "./format.js";
+import { command, fullName, number, plural, sentence, since } from "./format.js";
 import { post } from "./server.js";
-import { Advice, Card, Failure, Watched } from "./widgets.jsx";
+import { Advice, Card, Failure, Literal, Watched } from "./widgets.jsx";
+
+const kindOf = ({ discard, markFailed, republish }) => (discard ? "Discard" : markFailed ? "Mark FAILED" : republish ? "Republish" : "Replay");
 
 export function Replays({ section, now }) {
   const columns = [
-    { title: "Replay", class: "lead name", cell: (replay) => <>{replay.name}<small>{since(replay.createdAt, now)} ago</small></> },
-    { title: "Who", class: "lead", cell: (replay) => replay.requestedBy },
+    { title: "Replay", class: "lead name", cell: (replay) => <>{replay.name}<small>{kindOf(replay)}, {since(replay.createdAt, now)} ago</small></> },
+    { title: "Who", class: "lead who", cell: (replay) => replay.requestedBy },
     { title: "Why", class: "lead", cell: (replay) => replay.why },
     { title: "Progress", class: "lead", cell: (replay) => <Progress {...replay} /> },
   ];
   return <Card id="replays" title="Replays and discards"><Watched label="Replays" section={section} columns={columns} empty="This fleet has no replay." /></Card>;
 }
 
-function Progress({ execute, discard, markFailed, done, stalled, reason, message, next, selected, replayed = 0, skipped, failedAgain }) {
-  const [tone, label] = stalled ? ["bad", "Stalled"] : !execute ? ["", "Dry run"] : done ? ["good", "Complete"] : ["", reason];
+// badgeOf gives green only to a replay whose events are all known to be published.
+function badgeOf({ execute, discard, markFailed, done, stalled, replayed, skipped, failedAgain, pending }) {
+  if (stalled) return ["bad", "Stalled"];
+  if (!execute) return ["", "Dry run"];
+  if (!done) return ["", "Started"];
+  if (failedAgain > 0) return ["bad", "Failed again"];
+  if (pending > 0) return ["warn", "Requeued"];
+  const hasRequeued = !discard && !markFailed && replayed > 0;
+  if (hasRequeued && pending == null) return ["", "Requeued"];
+  return [skipped > 0 || markFailed ? "" : "good", "Complete"];
+}
+
+function Progress(replay) {
+  const { execute, discard, markFailed, done, message, next, selected, replayed = 0, skipped, failedAgain, pending } = replay;
+  const [tone, label] = badgeOf(replay);
   const verb = discard ? "discarded" : markFailed ? "marked FAILED" : "replayed";
   return (
     <>
@@ -23,7 +38,10 @@ function Progress({ execute, discard, markFailed, done, stalled, reason, message
       {selected != null && (execute ? `${number(replayed)} of ${number(selected)} ${verb}` : `${number(selected)} selected`)}
       {skipped > 0 && `, ${number(skipped)} skipped`}
       {failedAgain > 0 && `, ${number(failedAgain)} failed again`}
-      {!done && <small>{message}</small>}
+      {pending > 0 && `, ${number(pending)} not published yet`}
+      {!done ? <small>{message}</small>
+        : !execute ? <small>It changes no event, and stays until its OutboxReplay is deleted.</small>
+        : pending > 0 && <small>Counted when the replay ended.</small>}
       <Advice text={next} />
     </>
   );
@@ -47,7 +65,7 @@ function useDryRun(fleet) {
     };
   }, []);
   async function start(request) {
-    life.pending = await post(`fleets/${fleet.namespace}/${fleet.name}/dry-run`, { ...request, uid: fleet.uid });
+    life.pending = await post(`fleets/${fullName(fleet)}/dry-run`, { ...request, uid: fleet.uid });
     if (life.isClosed) cancel();
     else setName(life.pending);
   }
@@ -61,22 +79,25 @@ function useDryRun(fleet) {
 // The plugin reads --id as CSV.
 const csv = (value) => (/[",]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value);
 
-export function ReplayDialog({ session, fleet, pattern, id, discard, replays, onClose }) {
+export function ReplayDialog({ session, fleet, pattern, ids, discard, replays, onStarted, onClose }) {
   const [reason, setReason] = useState("");
   const dryRun = useDryRun(fleet);
-  const flags = ["--reason", reason || "REASON", ...(pattern ? ["--error", pattern] : []), ...(id ? ["--id", csv(id)] : [])];
+  const wasListed = useRef(false);
+  const flags = ["--reason", reason || "REASON", ...(pattern ? ["--error", pattern] : []), ...(ids ? ["--id", ids.map(csv).join(",")] : [])];
   const [verb, label] = discard ? ["discard", "Discard"] : ["replay", "Replay"];
-  const shared = { title: `${label} FAILED events of ${fleet.name}?`, onClose };
+  const shared = { title: `${label} FAILED events of ${fullName(fleet)}?`, onClose };
   const selection = (
     <p>
-      {id ? <>Selects event <code>{id}</code></> : pattern ? <>Selects the events whose error is like <code>{pattern}</code></> : "Selects all FAILED events."}
+      {ids ? <>Selects {ids.length === 1 ? "event" : "events"} <Literal text={ids.join(", ")} /></>
+        : pattern ? <>Selects the events whose error is like <Literal text={pattern} /></>
+        : "Selects all FAILED events."}
       {discard && <small>A discarded event is never published, and the events that it blocks follow. It is kept in the table relayfleet_replay.</small>}
     </p>
   );
   if (!dryRun.name) {
     return (
       <Dialog {...shared} equivalent={command(session, fleet, verb, ...flags)} confirm="Start dry run" canConfirm={reason.trim() !== ""}
-        onConfirm={() => dryRun.start({ reason, pattern, id, discard })}>
+        onConfirm={() => dryRun.start({ reason, pattern, ids, discard })}>
         {selection}
         <label>Reason, for the audit table<input name="reason" maxLength={500} autocomplete="off" value={reason} onInput={(event) => setReason(event.target.value)} /></label>
         <p class="muted">A dry run counts the events first, and changes none.</p>
@@ -84,14 +105,16 @@ export function ReplayDialog({ session, fleet, pattern, id, discard, replays, on
     );
   }
   const replay = replays.items?.find(({ name }) => name === dryRun.name);
+  if (replay) wasListed.current = true;
+  const isDeleted = wasListed.current && replays.loaded && !replay;
   // Without the time, the command would also replay what has failed since the dry run.
   const counted = replay ? ["--failed-before", replay.failedBefore, "--execute"] : [];
   const hasEvents = Boolean(replay?.done && replay.selected > 0);
   return (
     <Dialog {...shared} equivalent={command(session, fleet, verb, ...flags, ...counted)} canConfirm={hasEvents}
-      confirm={hasEvents ? `${label} ${plural(replay.selected, "event")}` : label} onConfirm={(close) => dryRun.execute().then(close)}>
+      confirm={hasEvents ? `${label} ${plural(replay.selected, "event")}` : label} onConfirm={(close) => dryRun.execute().then(onStarted).then(close)}>
       {selection}
-      <div class="note" role="status"><DryRunResult {...replay} /></div>
+      <div class="note" role="status">{isDeleted ? "The dry run was deleted. Cancel, and start a new one." : <DryRunResult {...replay} />}</div>
       <Failure error={replays.error} />
     </Dialog>
   );

@@ -1,30 +1,54 @@
 import { useEffect, useState } from "preact/hooks";
 
-// useStream follows the parts of a screen; see cmd/plugin/ui/stream.go.
+// The command sends a message every second. This much silence means that it is frozen or cut off.
+const SILENCE_MS = 15_000;
+
+// useStream follows the parts of a screen; see cmd/plugin/ui/stream.go. The connection is "open",
+// "lost" while the page retries, or "refused", after which a browser does not retry.
 export function useStream(fleet) {
-  const [state, setState] = useState({ parts: {}, isConnected: true });
+  const [parts, setParts] = useState({});
+  const [connection, setConnection] = useState("open");
   useEffect(() => {
-    let source, parts;
-    function connect() {
+    let source, received, silence;
+    function disconnect() {
+      clearTimeout(silence);
       source?.close();
+    }
+    function expectMessage() {
+      clearTimeout(silence);
+      silence = setTimeout(() => {
+        setConnection("lost");
+        connect();
+      }, SILENCE_MS);
+    }
+    function connect() {
+      disconnect();
+      expectMessage();
       source = new EventSource(fleet ? `api/stream?${new URLSearchParams({ fleet })}` : "api/stream");
-      source.onopen = () => (parts = {});
-      source.onerror = () => setState((old) => ({ ...old, isConnected: false }));
+      source.onopen = () => (received = {});
+      source.onerror = () => {
+        const isRefused = source.readyState === EventSource.CLOSED;
+        if (isRefused) disconnect();
+        setConnection(isRefused ? "refused" : "lost");
+      };
       source.onmessage = ({ data }) => {
-        parts = { ...parts, ...JSON.parse(data) };
-        setState({ parts, isConnected: true });
+        expectMessage();
+        if (data === "{}") return;
+        received = { ...received, ...JSON.parse(data) };
+        setParts(received);
+        setConnection("open");
       };
     }
     // A browser allows six connections to a server, so a hidden tab gives up its own.
-    const followVisibility = () => (document.hidden ? source?.close() : connect());
+    const followVisibility = () => (document.hidden ? disconnect() : connect());
     followVisibility();
     document.addEventListener("visibilitychange", followVisibility);
     return () => {
       document.removeEventListener("visibilitychange", followVisibility);
-      source?.close();
+      disconnect();
     };
   }, [fleet]);
-  return state;
+  return { parts, connection };
 }
 
 export async function get(path, options) {
