@@ -11,9 +11,7 @@ import (
 //
 // ReplaySelection filters the rows of a replay.
 //
-// A selection with topics or since ends with until instead of failedBefore. An operator or
-// CRD that lacks these fields then refuses the request, because it misses failedBefore,
-// instead of dropping them and selecting more rows.
+// A selection with topics or since ends with until instead of failedBefore.
 type ReplaySelectionApplyConfiguration struct {
 	// failedBefore selects rows that became FAILED (or SENT, with republish) before this time on
 	// the database's clock, such as 2026-12-01T10:00:00Z. It keeps out failures that occur after
