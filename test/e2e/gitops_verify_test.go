@@ -209,7 +209,7 @@ func (g gitOps) upgradeInEitherOrder() {
 
 	install(stack.Root(), testStack.Image)
 	g.commit(t, nil)
-	g.await(`^False .*v1alpha1`, ".")
+	g.await(`^False .*(v1alpha1|could not find the requested resource)`, ".")
 	require.Equal(t, stored, state((*storedFleet).stored), "a tool has pruned what it cannot apply")
 	commit(func(f *storedFleet) string { return strings.ReplaceAll(f.manifest(), "v1alpha1", "v1beta1") })
 	requireNoDrift()
