@@ -182,8 +182,10 @@ func requireNewTopic(t *testing.T, c *kafka.Cluster, topic string, asked int16, 
 	client, err := sarama.NewClusterAdmin(c.Addresses()[:1], c.Admin().Config())
 	require.NoError(t, err)
 	defer client.Close()
-	entries, err := client.DescribeConfig(sarama.ConfigResource{Type: sarama.TopicResource, Name: topic, ConfigNames: []string{inSyncSetting}})
+	setting := &sarama.ConfigResource{Type: sarama.TopicResource, Name: topic, ConfigNames: []string{inSyncSetting}}
+	results, err := client.DescribeConfigs([]*sarama.ConfigResource{setting}, sarama.DescribeConfigsOptions{})
 	require.NoError(t, err)
-	got.inSync, _ = strconv.Atoi(entries[0].Value)
+	require.NotEmpty(t, results[0].Configs, results[0].ErrorMsg)
+	got.inSync, _ = strconv.Atoi(results[0].Configs[0].Value)
 	require.Equal(t, want, got, topic)
 }

@@ -35,7 +35,9 @@ func ParseWith(data []byte, o Overrides) (Settings, error) {
 // WithoutFile returns the settings of a relay that has only flags. It does not protect its
 // destination, because no flag could confirm a change of it.
 func WithoutFile(o Overrides) (Settings, error) {
-	return o.complete(Settings{Version: Version, Table: Table{Schema: "public", Name: "outbox"}, Destination: Destination{Protect: new(false)}})
+	return o.complete(Settings{
+		Version: Version, Table: Table{Schema: "public", Name: "outbox"}, Destination: Destination{Protect: new(false)},
+	})
 }
 
 func (o Overrides) complete(s Settings) (_ Settings, err error) {

@@ -23,9 +23,13 @@ func TestStepGetsMoreTimeOnlyWhileItIsSlow(t *testing.T) {
 			needs, takes time.Duration
 			works        bool
 		}{
-			{time.Hour, 3 * s, false}, {time.Hour, 3 * s, false},
-			{9 * s, 3 * s, false}, {9 * s, 9 * s, true}, {time.Hour, 10 * s, false},
-			{s, s, true}, {time.Hour, 3 * s, false},
+			{time.Hour, 3 * s, false},
+			{time.Hour, 3 * s, false},
+			{9 * s, 3 * s, false},
+			{9 * s, 9 * s, true},
+			{time.Hour, 10 * s, false},
+			{s, s, true},
+			{time.Hour, 3 * s, false},
 		} {
 			d.lookUp = func(ctx context.Context, _ string) ([]string, error) {
 				return []string{"127.0.0.1"}, job.SleepExactly(ctx, try.needs)
