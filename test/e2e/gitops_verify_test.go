@@ -153,8 +153,8 @@ func (g gitOps) stopSyncing() {
 	kubectlOutput(g.t, "delete", "application/argo", "-n", "argocd", "--timeout=2m")
 }
 
-// upgradeInEitherOrder upgrades the operator twice, under load. The manifests in Git move to v1beta1
-// after the first upgrade, and before the second.
+// upgradeInEitherOrder upgrades the operator twice, under load. The manifests in Git move to
+// v1beta1 after the first upgrade, and before the second.
 func (g gitOps) upgradeInEitherOrder() {
 	t, previous := g.t, buildPrevious(g.t)
 	var fleets []*storedFleet
