@@ -49,7 +49,7 @@ func TestTheDigestOfAReplayNeverChanges(t *testing.T) {
 	}
 }
 
-// Earlier releases compute these digests, so they must not change.
+// Audit tables store these digests, so they must not change.
 func TestEachKindOfReplayKeepsItsDigest(t *testing.T) {
 	for kind, want := range map[string]string{
 		"execute":   "415b93ac05b6e2fecfff5793d8054ade2134a3959942116bb6c48507fd46ad41",
