@@ -125,6 +125,7 @@ linters:
           files: ["**/relay/postgres/**", "!$test"]
           allow:
             - $gostd
+            - github.com/jackc/pgservicefile
             - github.com/jackc/pgx
             - github.com/relayfleet/relayfleet/relay/address
             - github.com/relayfleet/relayfleet/relay/job
