@@ -15,7 +15,7 @@ import (
 )
 
 // flagsOfOtherPrograms are the flags of Helm and krew that pages name without a command.
-var flagsOfOtherPrograms = []string{"--manifest-url", "--rollback-on-failure", "--server-side", "--set-string", "--take-ownership"}
+var flagsOfOtherPrograms = []string{"--force-conflicts", "--manifest-url", "--rollback-on-failure", "--server-side", "--set-string", "--take-ownership"}
 
 func TestInlineCommandsAndFlagsExist(t *testing.T) {
 	pages, err := docs.Read("..")
