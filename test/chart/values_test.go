@@ -90,7 +90,7 @@ var valueCases = []valueCase{
 		"[manager, --leader-elect, '--metrics-bind-address=:8443', '--namespaces=shop,ops']",
 	},
 	{"watchNamespaces", renamed, "RoleBinding/ops/relayfleet-outbox-fleets", "roleRef name", "relayfleet-outbox-fleets"},
-	{"watchNamespaces", renamed, "Role/ops/relayfleet-outbox-fleets", "rules resources", "[configmaps]"},
+	{"watchNamespaces", renamed, "Role/ops/relayfleet-outbox-fleets", "rules resources", "[configmaps, serviceaccounts]"},
 	{"logLevel", everyValue, deployment, container + "args", args},
 	{"extraArgs", everyValue, deployment, container + "args", args},
 	{"extraEnv", everyValue, deployment, container + "env", `[{name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}},
