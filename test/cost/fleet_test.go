@@ -73,7 +73,7 @@ func newFleet(t *testing.T, server *pgserver.Server, binary string, b budget, re
 	t.Helper()
 	f := &fleet{fixture: newFixtureWithoutTable(t, server, b), binary: binary, dir: t.TempDir(), topics: []string{topic}}
 	f.settings.LeaseDurationSeconds, f.settings.Retention.Policy = 0, retention
-	// Render writes version 1 of the settings, so these two defaults of version 2 are spelled out.
+	// A fleet has the defaults, from which the fixture differs in these two settings.
 	f.settings.Destination.Protect, f.settings.Kafka.Compression = new(true), settings.CompressionNone
 	f.settingsFile = f.writeSettings("settings", f.settings)
 	database.Exec(t, f.Owner, f.command("schema", "print", "--role", f.Role, "--payload", "json"))

@@ -25,7 +25,7 @@ func TestProtectedFleetPublishesWithoutTheTableOfDestinations(t *testing.T) {
 	r.await("the warnings", func(c report.Report) bool {
 		return c.Ownership.CannotRecord && slices.Contains(c.Findings, problem.DestinationTableMissing)
 	})
-	f.environment = nil
+	f.Settings.Destination.Protect = new(false)
 	unprotected := f.start()
 	unprotected.awaitRunning()
 	require.False(t, unprotected.report().Ownership.CannotRecord)
