@@ -14,7 +14,7 @@ var brokerMutations = []mutation{
 	{
 		"batches that ignore the window",
 		overlay.Change{File: "relay/relay.go", Old: `r.kafkaCluster.Window,`, New: `nil,`},
-		test{"test/integration", "TestRowsLeaveTheTableAsANarrowLinkCarriesThem"},
+		test{"test/integration", "TestClaimsAreSmallOnceTheLinkHasProvedNarrow"},
 	},
 	{
 		"timeouts that count duration instead of silence",

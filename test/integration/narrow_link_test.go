@@ -75,3 +75,19 @@ func TestRowsLeaveTheTableAsANarrowLinkCarriesThem(t *testing.T) {
 	f.requireUndisturbed()
 	require.Less(t, link.Carried(), events*payloadBytes*11/10, "the batches that were claimed for a wider link have wasted it")
 }
+
+func TestClaimsAreSmallOnceTheLinkHasProvedNarrow(t *testing.T) {
+	t.Parallel()
+	f := newRowsFleet(t)
+	link := f.behindLink(false)
+	link.Narrow(2*megabit, 0)
+	f.produceBacklog(100, 8000)
+	f.start()
+	f.awaitCount(0, "status <> 'SENT'")
+
+	defer link.HoldRequests()()
+	f.exec(`INSERT INTO outbox (event_id, key, payload)
+		SELECT gen_random_uuid(), n, repeat('x', 8000)::bytea FROM generate_series(1, 1000) AS n`)
+	require.Eventually(t, func() bool { return f.count("status = 'INPROGRESS'") > 0 }, soon, often)
+	require.Less(t, f.count("status = 'INPROGRESS'"), int64(f.Settings.BatchSize), "a batch was claimed for a wider link")
+}
