@@ -94,7 +94,8 @@
 // # Memory
 //
 // A round sends at most 4 MiB, or one larger record. With the default budget of 32 MiB of payloads
-// in flight, four workers use less than 80 MiB, or 96 MiB with zstd. See TestRealKafka/memory.
+// in flight, four workers use less than 80 MiB. With zstd, each may also hold an encoder of 9 MiB.
+// See TestRealKafka/memory.
 //
 // # Why not sarama's AsyncProducer
 //

@@ -19,8 +19,11 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 )
 
+// zstdEncoderBytes is twice the window of the fastest level, and the encoder's tables.
+const zstdEncoderBytes = 9 << 20
+
 // Four workers send incompressible payloads of 1 MiB, with the default budget of 32 MiB in flight.
-// The heap stays below 2.5 times the budget, or 3 times with zstd's tables.
+// The heap stays below 2.5 times the budget, plus one encoder for each worker with zstd.
 func realMemory(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
 	const workers, rows, budget = 4, 8, 32 << 20
@@ -30,9 +33,12 @@ func realMemory(t *testing.T, c *kafka.Cluster) {
 	runtime.GC()
 	var before runtime.MemStats // Excludes memory that other tests left.
 	runtime.ReadMemStats(&before)
-	for compression, most := range map[settings.Compression]int64{
-		settings.CompressionNone: budget * 5 / 2, settings.LZ4: budget * 5 / 2, settings.Zstd: budget * 3,
-	} {
+	// Zstd is last, because sarama keeps its idle encoders for the life of the process.
+	for _, compression := range []settings.Compression{settings.CompressionNone, settings.LZ4, settings.Zstd} {
+		most := int64(budget * 5 / 2)
+		if compression == settings.Zstd {
+			most += workers * zstdEncoderBytes
+		}
 		var running sync.WaitGroup
 		for n := range workers {
 			p := newProducer(t, c.Addresses(), to("memory"), func(c *publish.Config) { c.Compression = compression })
