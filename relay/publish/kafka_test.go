@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -46,10 +47,16 @@ func TestRealKafka(t *testing.T) {
 	}
 }
 
+// createTopic waits until every partition answers. A broker names the leaders before it has opened
+// their logs, and on a busy machine that takes so long that a producer postpones the events.
 func createTopic(t *testing.T, c *kafka.Cluster, topic admin.Topic) {
 	t.Helper()
 	topic.Replicas = max(topic.Replicas, 1)
 	require.NoError(t, c.Admin().CreateTopic(t.Context(), topic))
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		_, err := c.Admin().Records(topic.Name)
+		assert.NoError(t, err)
+	}, timeout, 50*time.Millisecond)
 }
 
 func to(topic string) func(*publish.Config) {
