@@ -39,6 +39,9 @@ func TestStartTakesFewRoundTrips(t *testing.T) {
 		t.Run(string(preset), func(t *testing.T) {
 			t.Parallel()
 			o, db, proxy := behindProxy(t, preset)
+			// Without a delay, a notice in the middle of a long request or the server's TLS close alert
+			// would count as a round trip, although the client waits for neither.
+			proxy.Delay(25*time.Millisecond, 0)
 			o.Insert("a1")
 			config := o.StoreConfig
 			claims := rows.Config(config).ClaimedUntil
