@@ -224,6 +224,9 @@ func (h *editHistory) ignoreWarning() {
 	h.finish()
 	m := h.accepted
 	m.retention, m.sentAt, m.ready, m.sent = deleteRowsLater, "touched_at", "OPNE", "OPEN"
+	if m.failedAt == m.sentAt { // A relay does not start with one column in both roles.
+		m.failedAt = ""
+	}
 	h.write(m)
 	h.insert(2)
 	h.sql("UPDATE outbox SET touched_at = now() - interval '2 days'")
