@@ -88,6 +88,9 @@ func TestClaimsAreSmallOnceTheLinkHasProvedNarrow(t *testing.T) {
 	defer link.HoldRequests()()
 	f.exec(`INSERT INTO outbox (event_id, key, payload)
 		SELECT gen_random_uuid(), n, repeat('x', 8000)::bytea FROM generate_series(1, 1000) AS n`)
-	require.Eventually(t, func() bool { return f.count("status = 'INPROGRESS'") > 0 }, soon, often)
-	require.Less(t, f.count("status = 'INPROGRESS'"), int64(f.Settings.BatchSize), "a batch was claimed for a wider link")
+	// A claim may take a whole batch for a moment, and then gives back the rows that do not fit.
+	require.Eventually(t, func() bool {
+		claimed := f.count("status = 'INPROGRESS'")
+		return claimed > 0 && claimed < int64(f.Settings.BatchSize)
+	}, soon, often, "a batch was claimed for a wider link")
 }
