@@ -132,14 +132,14 @@ func (r *Relay) watchBroker(ctx context.Context) {
 // withBrokerTimeout limits a check of the broker. It asks for the extra time only when the usual
 // time is over, because a starting relay learns during a check that connecting is slow.
 func withBrokerTimeout(ctx context.Context, extra func() time.Duration) (context.Context, context.CancelFunc) {
+	ctx, stop := context.WithTimeout(ctx, pipeline.BrokerProbeTimeout) // Probe needs a deadline.
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
 		if job.SleepExactly(ctx, askBrokerTimeout) == nil && job.SleepExactly(ctx, extra()) == nil {
 			cancel(context.DeadlineExceeded)
 		}
 	}()
-	ctx, stop := context.WithTimeout(ctx, pipeline.BrokerProbeTimeout) // Probe needs a deadline.
-	return ctx, func() { stop(); cancel(nil) }
+	return ctx, func() { cancel(nil); stop() }
 }
 
 func (r *Relay) askBroker(ctx context.Context) error {
