@@ -54,7 +54,8 @@ func (f *fleet) requireUndisturbed() {
 	}
 }
 
-// With full batches, the link would have to carry 8 MB before the first row could leave the table.
+// New relays claim full batches, since they have not measured the link yet. Rows must leave the
+// table long before the link has carried all 8 MB.
 func TestRowsLeaveTheTableAsANarrowLinkCarriesThem(t *testing.T) {
 	t.Parallel()
 	const events, payloadBytes, enough = 1000, 8000, 25
