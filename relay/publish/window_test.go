@@ -80,6 +80,22 @@ func TestRequestOutlastsItsTimeoutWhileItsBytesMove(t *testing.T) {
 	require.Equal(t, event.LinkUnknown, state.Link())
 }
 
+// A proxy with a small buffer takes a request in a few large steps, and the last may be the only
+// one that the producer sees. The timeout is 5 s, so neither wait alone exceeds it.
+func TestLastBytesOfARequestCountAsProgress(t *testing.T) {
+	t.Parallel()
+	const wait = 3100 * time.Millisecond // It ends between two looks at the connection.
+	link, p, state := newLinkedProducer(t, func(c *publish.Config) { c.RequestTimeout = 3 * time.Second })
+	link.OnProduce(func(_ testnet.KafkaRequest, forward func() ([]byte, error)) ([]byte, error) {
+		time.Sleep(wait)
+		return forward()
+	})
+	releasedAt := time.Now().Add(wait)
+	time.AfterFunc(wait, link.HoldRequests())
+	requirePublished(t, p, ofSize(1, 300_000))
+	require.False(t, state.MovedAt().Before(releasedAt), "the pipeline would take the link for silent")
+}
+
 func TestRequestThatStopsMovingTimesOut(t *testing.T) {
 	t.Parallel()
 	link, p, state := newLinkedProducer(t)

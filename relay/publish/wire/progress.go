@@ -28,8 +28,8 @@ type progress struct {
 	began   time.Time
 	// busyLooks counts the looks that have found the request on its way.
 	busyLooks int
-	// delivered is from the previous of those looks, by connection.
-	delivered map[*deadlineConn]uint64
+	// seen is the latest state of each connection that those looks have found busy.
+	seen map[*deadlineConn]sendQueue
 	// isOverLimit is set once the connection has been reset because of the request's SendLimit.
 	isOverLimit bool
 }
@@ -61,25 +61,27 @@ func (p *progress) look() {
 	// sarama does not tell which connection it uses, but any other to that address is idle.
 	for _, conn := range p.client.dialer.connectionsTo(p.request.Leader.Addr()) {
 		queue := sendQueueOf(conn.Conn)
-		if !queue.isBusy {
+		previous, isKnown := p.seen[conn]
+		// The step that empties the queue counts too, because a proxy may take a request in a single
+		// late step. Bytes that were merely in flight only show that the broker is far away.
+		if !queue.isBusy && !previous.hasUnsent {
 			continue
 		}
-		isBusy = true
-		if p.delivered == nil {
-			p.delivered = map[*deadlineConn]uint64{}
+		isBusy = isBusy || queue.isBusy
+		if p.seen == nil {
+			p.seen = map[*deadlineConn]sendQueue{}
 		}
-		previous, isKnown := p.delivered[conn]
-		p.delivered[conn] = queue.delivered
+		p.seen[conn] = queue
 		switch limit := p.request.SendLimit; {
 		case limit > 0 && queue.hasUnsent && time.Since(p.began) > limit:
 			p.isOverLimit = true
 			conn.reset()
-		case isKnown && queue.delivered > previous:
+		case isKnown && queue.delivered > previous.delivered:
 			// An error means that the connection is closed, which the request notices too.
 			end := time.Now().Add(p.client.config.RequestTimeout + ResponseMargin)
 			_ = conn.SetWriteDeadline(end)
 			_ = conn.SetReadDeadline(end)
-			p.client.config.OnProgress(queue.delivered - previous)
+			p.client.config.OnProgress(queue.delivered - previous.delivered)
 		}
 	}
 	if isBusy {
