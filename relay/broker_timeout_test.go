@@ -20,6 +20,8 @@ func TestBrokerCheckGetsExtraTimeOnlyIfConnectingIsSlow(t *testing.T) {
 				return extra
 			})
 			defer cancel()
+			deadline, _ := ctx.Deadline()
+			require.False(t, deadline.Before(began.Add(15*time.Second+extra)), "a probe would give up before the check does")
 			<-ctx.Done()
 			require.Equal(t, 15*time.Second+extra, time.Since(began))
 			require.ErrorIs(t, context.Cause(ctx), context.DeadlineExceeded)

@@ -12,7 +12,7 @@ func TestDocumentsTogetherAreNoLargerThanTheirFile(t *testing.T) {
 	for _, d := range SplitDocuments([]byte(file)) {
 		size += len(d.Text)
 	}
-	require.LessOrEqual(t, size, len(file))
+	require.Equal(t, len(file)-1000*len("---"), size, "only the separators are left out")
 }
 
 func TestReadFileStopsAtTheLimit(t *testing.T) {
