@@ -93,7 +93,7 @@ func TestLastBytesOfARequestCountAsProgress(t *testing.T) {
 	releasedAt := time.Now().Add(wait)
 	time.AfterFunc(wait, link.HoldRequests())
 	requirePublished(t, p, ofSize(1, 300_000))
-	require.False(t, state.MovedAt().Before(releasedAt), "the pipeline would take the link for silent")
+	require.False(t, state.MovedAt().Before(releasedAt), "the last bytes were not reported as movement")
 }
 
 func TestRequestThatStopsMovingTimesOut(t *testing.T) {

@@ -7,12 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestDocumentsTogetherAreNoLargerThanTheirFile(t *testing.T) {
+func TestDocumentsTogetherAreTheirFileWithoutSeparators(t *testing.T) {
 	file, size := strings.Repeat("---\nkind: ConfigMap\n", 1000), 0
 	for _, d := range SplitDocuments([]byte(file)) {
 		size += len(d.Text)
 	}
-	require.Equal(t, len(file)-1000*len("---"), size, "only the separators are left out")
+	require.Equal(t, len(file)-1000*len("---"), size)
 }
 
 func TestReadFileStopsAtTheLimit(t *testing.T) {
