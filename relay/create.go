@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"time"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
-	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -62,14 +60,7 @@ func (r *Relay) Create(ctx context.Context) error {
 	// the broker is down.
 	both, ctx := errgroup.WithContext(ctx)
 	both.Go(func() error { return r.createTable(ctx) })
-	both.Go(func() error {
-		return r.retryOutages(ctx, pipeline.Broker, func(ctx context.Context) error {
-			var created report.Created
-			err := ensureTopic(ctx, r.producers[r.workers()], publish.NewTopic{}, limits, &created)
-			LogNewTopic(r.log, r.settings.Topic, publish.NewTopic{}, created)
-			return err
-		})
-	})
+	both.Go(func() error { return r.createTopic(ctx, limits) })
 	return both.Wait()
 }
 
@@ -82,43 +73,6 @@ func refuseNewTable(ctx context.Context, db *postgres.DB, s settings.Settings, l
 		return err
 	}
 	return &problem.Problem{Code: problem.DestinationProtected, Err: limits.Table}
-}
-
-// ensureTopic creates the topic if it is missing and the fleet may create it, and then adds it to
-// created.
-func ensureTopic(
-	ctx context.Context, producer *publish.Producer, topic publish.NewTopic, limits destination.Limits, created *report.Created,
-) error {
-	if limits.Topic == nil {
-		isNew, err := producer.EnsureTopic(ctx, topic)
-		if isNew {
-			created.Topic = true
-			created.Partitions, created.Replicas, _ = producer.TopicSize(ctx) // They are only for the report.
-		}
-		return err
-	}
-	err := producer.Probe(ctx)
-	if err != nil && Diagnose(pipeline.Broker, err).Code == problem.TopicMissing {
-		if refused, ok := errors.AsType[*destination.RefusedError](limits.Topic); ok {
-			refused.Own.ClusterID, _ = producer.ClusterID(ctx) // The id is only for the error message.
-		}
-		return &problem.Problem{Code: problem.DestinationProtected, Err: limits.Topic}
-	}
-	return err
-}
-
-// LogNewTopic logs the topic if it has been created, as a warning if it has a single replica that
-// nobody asked for.
-func LogNewTopic(log *slog.Logger, name string, wanted publish.NewTopic, created report.Created) {
-	if !created.Topic {
-		return
-	}
-	log = log.With("topic", name, "partitions", created.Partitions, "replicas", created.Replicas)
-	if created.Replicas == 1 && wanted.ReplicationFactor == 0 {
-		log.Warn("topic created", "note", report.SingleReplicaWarning)
-		return
-	}
-	log.Info("topic created")
 }
 
 func (r *Relay) createTable(ctx context.Context) error {

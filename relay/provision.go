@@ -13,7 +13,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
-	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -186,41 +185,4 @@ func requireChoiceOfRows(ctx context.Context, db *postgres.DB, checker *schema.C
 		Err: errors.New("the table holds rows and lacks the relays' columns, so they may have been published already: " +
 			"spec.provision.table.existingRows decides what becomes of them"),
 	}
-}
-
-// ProvisionTopic creates the fleet's topic with the relays' login, unless it exists. It adds what
-// it has made to created.
-func ProvisionTopic(ctx context.Context, s settings.Settings, topic publish.NewTopic, created *report.Created) *ProvisionError {
-	limits, err := readCreationLimits(ctx, s)
-	if err != nil {
-		return failedStep(report.StepDatabase, pipeline.Database, err)
-	}
-	producer, err := publish.New(brokerConfig(s, "provision"))
-	if err != nil {
-		return failedStep(report.StepBroker, pipeline.Broker, err)
-	}
-	defer producer.Close()
-	switch err := ensureTopic(ctx, producer, topic, limits, created); {
-	case err == nil:
-		return nil
-	case publish.IsCreationRefused(err), Diagnose(pipeline.Broker, err).Code == problem.DestinationProtected:
-		return failedStep(report.StepTopic, pipeline.Broker, err)
-	default:
-		return failedStep(report.StepBroker, pipeline.Broker, err)
-	}
-}
-
-// readCreationLimits reads from relayfleet_destination whether the fleet may create a new table or
-// topic. Without destination.protect there are no limits, and it must not connect, because a Job
-// that only creates the topic then has no database login.
-func readCreationLimits(ctx context.Context, s settings.Settings) (destination.Limits, error) {
-	if !s.Destination.IsProtected() {
-		return destination.Limits{}, nil
-	}
-	db, err := postgres.Open(databaseConfig(s, "provision")) //nolint:contextcheck // Opening connects nowhere.
-	if err != nil {
-		return destination.Limits{}, err
-	}
-	defer db.Close()
-	return destination.New(db, s).CreationLimits(ctx)
 }
