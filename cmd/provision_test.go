@@ -29,7 +29,7 @@ func TestProvisionMakesTheTableForTheRelaysRole(t *testing.T) {
 	}
 	config := func(table, delivery string) string {
 		return write(table+delivery, fmt.Sprintf(`{version: 2, destination: {protect: false}, table: {schema: public, name: %s}, topic: orders, mapping: {preset: Queue}, delivery: %s,
-database: {uriFile: %s, tls: {caFile: %s}}, kafka: {bootstrapServers: ["127.0.0.1:1"]}}`, table, delivery, uri("shop", "relay"), server.CAFile()))
+retention: {policy: Delete}, database: {uriFile: %s, tls: {caFile: %s}}, kafka: {bootstrapServers: ["127.0.0.1:1"]}}`, table, delivery, uri("shop", "relay"), server.CAFile()))
 	}
 	provision := func(config string, flags ...string) (failure string) {
 		result := write("result", "")

@@ -144,10 +144,14 @@ func (r *Relay) refuseExistingRows(ctx context.Context, db *postgres.DB, checker
 	if found, err := mayHavePublishedRows(ctx, db, checked, outbox.Table(r.settings.Table)); err != nil || !found {
 		return err
 	}
-	return permanentError{fmt.Errorf("%s.%s holds rows and lacks the relay's columns, so they may have been published already. "+
+	question := fmt.Errorf("%s.%s holds rows and lacks the relay's columns, so they may have been published already. "+
 		"Nothing in it was changed.\n"+
 		"Decide with `relayfleet schema apply --existing-rows publish|skip`, or choose another --table",
-		r.settings.Table.Schema, r.settings.Table.Name)}
+		r.settings.Table.Schema, r.settings.Table.Name)
+	if checked.AsksForRetention() {
+		question = fmt.Errorf("%w.\nBesides, %s", question, schema.RetentionQuestion)
+	}
+	return permanentError{question}
 }
 
 // mayHavePublishedRows reports whether the table is new to relays, and has rows but lacks their

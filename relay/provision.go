@@ -168,7 +168,7 @@ func applyAsOwner(ctx context.Context, s settings.Settings, db *postgres.DB, che
 }
 
 // requireChoiceOfRows fails if the table's rows may have been published already. The error names
-// any column that seems to mark them.
+// any column that seems to mark them, and also asks for retention.policy if Apply would.
 func requireChoiceOfRows(ctx context.Context, db *postgres.DB, checker *schema.Checker, table outbox.Table) error {
 	checked, err := checker.CheckAll(ctx)
 	if err != nil {
@@ -180,9 +180,14 @@ func requireChoiceOfRows(ctx context.Context, db *postgres.DB, checker *schema.C
 	if i := slices.IndexFunc(checked.Findings, func(f schema.Finding) bool { return f.Code == problem.StatusUnmapped }); i >= 0 {
 		return schema.Blocks(checked.Findings[i:])
 	}
-	return &problem.Problem{
+	question := &problem.Problem{
 		Code: problem.StatusUnmapped,
 		Err: errors.New("the table holds rows and lacks the relays' columns, so they may have been published already: " +
 			"spec.provision.table.existingRows decides what becomes of them"),
 	}
+	if checked.AsksForRetention() {
+		question.Details = []string{problem.DetailRetention}
+		question.Err = fmt.Errorf("%w. Besides, %s", question.Err, schema.RetentionQuestion)
+	}
+	return question
 }

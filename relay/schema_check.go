@@ -93,7 +93,7 @@ func useOf(s settings.Settings) schema.Use {
 		Preset: string(s.Mapping.Preset), Topic: s.Topic, OmitsStatus: status != nil && *status == "",
 		Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: s.Database.Pooling,
 		WakeTrigger: s.WakeUp.Mode == settings.WakeUpAuto, ExactlyOnce: s.Delivery == settings.ExactlyOnce,
-		ProtectsDestination: s.Destination.IsProtected(),
+		ProtectsDestination: s.Destination.IsProtected(), DeletesByDefault: s.Retention.DeletesByDefault(),
 	}
 }
 

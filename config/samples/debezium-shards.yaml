@@ -11,6 +11,8 @@ spec:
     preset: Debezium
     columns:
       status: ""
+  retention:
+    policy: Delete
   # Keys and values are those of StringConverter. Other converters need encoding: see docs/guides/from-debezium.md.
   database:
     uriFrom:

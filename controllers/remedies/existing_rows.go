@@ -18,7 +18,11 @@ func existingRows(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	if markerNames(details) != unnamedMarker {
 		return Message(problem.Schema.Row(problem.StatusUnmapped), spec, details)
 	}
-	publish := "Publish sends every row that mapping.columns.sentAt does not mark, " + afterPublishing(spec)
+	if table := spec.Provision.Table; table != nil && table.ExistingRows != "" && slices.Contains(details, problem.DetailRetention) {
+		return "the rows of table " + TableName(spec) + " may be your application's history, so the Job has not changed it: " +
+			"set spec.retention.policy, where " + problem.RetentionChoices
+	}
+	publish := "Publish sends every row that mapping.columns.sentAt does not mark, " + afterPublishing(spec, details)
 	choice := copyFirst + ", then set spec.provision.table.existingRows: " +
 		publish + "; Skip sends none, not even waiting events"
 	switch table := spec.Provision.Table; {
@@ -33,8 +37,10 @@ func existingRows(spec *v1beta1.OutboxRelaySpec, details []string) string {
 }
 
 // afterPublishing says what the spec's retention does to published rows, with claims by shard.
-func afterPublishing(spec *v1beta1.OutboxRelaySpec) string {
+func afterPublishing(spec *v1beta1.OutboxRelaySpec, details []string) string {
 	switch r := spec.Retention; {
+	case slices.Contains(details, problem.DetailRetention):
+		return "and you must also set spec.retention.policy, where " + problem.RetentionChoices
 	case r.Policy == string(settings.RetentionKeep):
 		return "and keeps them"
 	case r.SentSeconds > 0:

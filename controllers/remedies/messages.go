@@ -60,7 +60,7 @@ func fill(message string, spec *v1beta1.OutboxRelaySpec, details []string) strin
 		case "{movedTo}":
 			return problem.MovedTo(details)
 		case "{afterPublishing}":
-			return afterPublishing(spec)
+			return afterPublishing(spec, details)
 		case "{preset}":
 			return presetName(details)
 		case "{uri}":

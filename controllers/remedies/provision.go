@@ -51,7 +51,7 @@ func Provision(spec *v1beta1.OutboxRelaySpec, f report.ProvisionFailure) Remedy 
 			"replicas, and ask for no more replicas than there are brokers")
 	case f.Step == report.StepBroker && problem.Broker.Has(f.Code):
 		return asForRelays(problem.Broker)
-	case f.Step == report.StepTable && f.Code == problem.StatusUnmapped:
+	case f.Step == report.StepTable && (f.Code == problem.StatusUnmapped || slices.Contains(f.Details, problem.DetailRetention)):
 		return Remedy{conditions.ReasonExistingRows, problem.NeedsUser, existingRows(spec, f.Details)}
 	case f.Step == report.StepTable && isOutboxMissing:
 		return failed(problem.NeedsUser, "table "+TableName(spec)+" cannot be created: "+whyNotCreated(f.Details)+seeJobLog)

@@ -24,6 +24,27 @@ func TestServedTableIsNeverAdvisedToSkip(t *testing.T) {
 	require.Contains(t, advice(skip, "status"), "Skip is not applied a second time")
 }
 
+func TestStatusAsksForRetentionBesideExistingRows(t *testing.T) {
+	t.Parallel()
+	remedy := func(existingRows string, code problem.Code, details ...string) Remedy {
+		spec := &v1beta1.OutboxRelaySpec{Provision: v1beta1.Provision{Table: &v1beta1.ProvisionTable{ExistingRows: existingRows}}}
+		return Provision(spec, report.ProvisionFailure{Step: report.StepTable, Code: code, Details: details})
+	}
+	for _, marker := range []string{"status", problem.DetailCandidatePrefix + "processed"} {
+		both := remedy("", problem.StatusUnmapped, problem.DetailRetention, marker)
+		require.Regexp(t, "existingRows.*must also set spec.retention.policy", both.Message)
+		require.NotContains(t, both.Message, "deletes them at once")
+	}
+	for _, choice := range []string{"Publish", "Skip"} {
+		left := remedy(choice, problem.ColumnsMissing, problem.DetailRetention)
+		require.Equal(t, "ExistingRows", left.Reason)
+		require.Contains(t, left.Message, "set spec.retention.policy")
+		require.NotContains(t, left.Message, "existingRows")
+	}
+	withoutJob := Message(problem.Schema.Row(problem.ColumnsMissing), &v1beta1.OutboxRelaySpec{}, []string{problem.DetailRetention})
+	require.Contains(t, withoutJob, "set spec.retention.policy")
+}
+
 func TestRefusedTopicIsNotBlamedOnReplicasAlone(t *testing.T) {
 	t.Parallel()
 	message := Provision(&v1beta1.OutboxRelaySpec{Topic: "orders"}, report.ProvisionFailure{Step: report.StepTopic}).Message

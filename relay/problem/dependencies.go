@@ -224,8 +224,12 @@ var (
 			{DetailMarkLost, "table {table} has lost the column that marks its published rows, " +
 				"and adding it empty would publish them again: relayfleet schema check prints the SQL that restores it"},
 			{DetailMarkUnfinished, "table {table} lacks the column that marks its published rows: " + UnfinishedMarkAdvice},
+			{DetailRetention, "table {table} is new to relays, and its rows may be your application's history: " +
+				"check that spec.mapping fits, and set spec.retention.policy before spec.provision.table adds the relays' columns; " +
+				RetentionChoices},
 		},
-		Meaning: "A mapped column does not exist. `schema check` shows which columns `schema apply` can add, and which are optional.",
+		Meaning: "A mapped column does not exist. `schema check` shows which columns `schema apply` can add, and which are optional. " +
+			"If the table has rows and is new to relays, both first [ask for `retention.policy`](../guides/tables.md#existing-rows).",
 		Action: "If a migration has dropped the column, leave the mapping alone and follow " +
 			"[docs/guides/migrations-recovery.md](../guides/migrations-recovery.md). " +
 			"If the column was renamed, [put its new name into `spec.mapping`](../guides/tables.md#rename-a-column-or-the-table). " +

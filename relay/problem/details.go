@@ -42,6 +42,9 @@ const (
 	DetailMarkLost = "markLost"
 	// DetailMarkUnfinished marks a ColumnsMissing whose sentAt still exists under its interim name.
 	DetailMarkUnfinished = "markUnfinished"
+	// DetailRetention marks a ColumnsMissing or StatusUnmapped of a table that must not be changed
+	// until retention.policy is set.
+	DetailRetention = "retention"
 	// DetailServed marks a mapping mismatch of a table that relays have served.
 	DetailServed = "served"
 	// These prefixes begin the details of MarkChanged. A setting and its value follow them, as in
@@ -90,6 +93,9 @@ const (
 // RefusedTimestamp explains DetailClock in logs, rows and conditions.
 const RefusedTimestamp = "the timestamps of records come from the relay's clock, and are too far from the broker's: " +
 	"correct the clock that is wrong, or raise the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms"
+
+// RetentionChoices follows each request to set retention.policy.
+const RetentionChoices = "Keep leaves published rows in the table, and Delete removes them, with any columns that reach no record"
 
 // HeaderDetail returns the detail that identifies a custom HTTP header's value file, such as
 // "header_0" for the first header.

@@ -206,6 +206,7 @@ func (c *Checker) checkEssentials(ctx context.Context, r *run) {
 }
 
 func checkDefinitionByShard(ctx context.Context, r *run) {
+	r.read(ctx, facts.ReadRetentionNeed)
 	r.judge(rules.ReplicaIdentity, rules.UpdateRules)
 	if r.changes.ExistingRows == "" { // With --existing-rows, the user has said whether to publish old rows.
 		r.ask(ctx, rules.History)
@@ -341,6 +342,11 @@ func (c *Checker) run(ctx context.Context, caller facts.Caller, steps func(conte
 	}
 	c.pointToSuggest(r.findings)
 	withholdIndexesOfDoubtfulMark(r.findings)
+	if r.facts.NeedsRetentionPolicy { // Once the printed SQL had run, nothing would ask any more.
+		for i := range r.findings {
+			r.findings[i].Statements = nil
+		}
+	}
 	isAdopted := r.facts.IsServed() || r.facts.Adoption.IsChosen()
 	hasMark := r.facts.HasColumn(r.facts.Mapping.SentAt)
 	return Report{
@@ -411,7 +417,8 @@ func (r *run) ask(ctx context.Context, chosen ...rules.Query) {
 
 // hasEnded says whether the remaining steps are skipped. A check ends at an error, and that of a
 // waiting relay also at a blocking finding. It also ends if the table belongs to another preset or
-// has another mark, because further fixes would alter the table for the wrong settings.
+// has another mark, because further fixes would alter the table for the wrong settings, and if the
+// missing columns wait for retention.policy, because further fixes could not be printed.
 func (r *run) hasEnded() bool {
 	if r.err != nil {
 		return true
@@ -420,7 +427,8 @@ func (r *run) hasEnded() bool {
 		return true
 	}
 	return slices.ContainsFunc(r.findings, func(f Finding) bool {
-		return f.Code == problem.PresetMismatch || (f.Code == problem.MarkChanged && len(f.Statements) > 0)
+		hasOtherMark := f.Code == problem.MarkChanged && len(f.Statements) > 0
+		return f.Code == problem.PresetMismatch || hasOtherMark || (f.Code == problem.ColumnsMissing && f.AsksForRetention())
 	})
 }
 

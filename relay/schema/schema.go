@@ -78,6 +78,14 @@ func (r Report) NeedsChoiceOfRows() bool {
 	return addsColumns && !r.knowsPublishedRows && r.ChangedMark() == nil
 }
 
+// RetentionQuestion is the text with which findings ask for retention.policy.
+const RetentionQuestion = rules.RetentionQuestion
+
+// AsksForRetention says whether Apply changes nothing until retention.policy is set.
+func (r Report) AsksForRetention() bool {
+	return slices.ContainsFunc(r.Findings, Finding.AsksForRetention)
+}
+
 // ChangedMark returns the finding that the settings have another mark of published rows than the
 // table, or nil.
 func (r Report) ChangedMark() *Finding {

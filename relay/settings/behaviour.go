@@ -65,7 +65,8 @@ type Priority struct {
 
 // Retention says what becomes of published rows.
 type Retention struct {
-	// Policy decides whether relays delete published rows. Default: Delete; Keep with claims in rows.
+	// Policy decides whether relays delete published rows. It is required to add the relays' columns
+	// to a table that has rows. Default: Delete; Keep with claims in rows.
 	Policy RetentionPolicy `json:"policy,omitempty"`
 	// SentSeconds is how long a published row is kept, from 60 to 31536000. It requires policy Delete.
 	// Default: deleted at once; 604800 (a week) with claims in rows.
@@ -73,7 +74,12 @@ type Retention struct {
 	// Statuses lists up to 5 statuses whose rows are deleted. It requires claims in rows. Default: the
 	// status of published rows.
 	Statuses []string `json:"statuses,omitempty"`
+
+	deletesByDefault bool
 }
+
+// DeletesByDefault reports whether Policy is Delete only because the user has not set it.
+func (r Retention) DeletesByDefault() bool { return r.deletesByDefault }
 
 // RetentionPolicy says whether published rows are kept or deleted.
 type RetentionPolicy string

@@ -31,7 +31,9 @@ func (s Settings) withDefaults() Settings {
 	s.Database, s.Kafka = s.Database.WithDefaults(), s.Kafka.WithDefaults()
 	if s.Mapping.ByShard() {
 		setDefault(&s.BatchSize, defaultShardBatchSize)
-		setDefault(&s.Retention.Policy, RetentionDelete)
+		if s.Retention.Policy == "" {
+			s.Retention.Policy, s.Retention.deletesByDefault = RetentionDelete, true
+		}
 	}
 	setDefault(&s.BatchSize, defaultBatchSize)
 	setDefault(&s.Delivery, AtLeastOnce)

@@ -95,7 +95,7 @@ var takeovers = []takeover{
 	{sentAt: "processed_at", flags: publishRows, ignoresWarning: true},
 	{inRows: true, flags: publishRows},
 	{sentAt: "is_done", flags: publishRows},
-	{sentAt: "processed_at", flags: publishRows, mistake: &manifest{sentAt: "touched_at"}},
+	{sentAt: "processed_at", flags: publishRows, mistake: &manifest{sentAt: "touched_at", retention: deleteRows}},
 	{inRows: true, flags: publishRows, mistake: &manifest{inRows: true, status: "phase", ready: "DONE", sent: "OPEN"}, ignoresWarning: true},
 	{inRows: true, flags: publishRows, mistake: &manifest{inRows: true, status: "phase", ready: "OPEN", failed: "DONE"}},
 	{sentAt: "is_done", flags: publishRows, mistake: &manifest{inRows: true, status: "phase"}},

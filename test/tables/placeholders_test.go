@@ -111,7 +111,7 @@ func testPlaceholdersOfOtherGuides(u *user) {
 func testUnfinishedMark(u *user) {
 	u.sql("CREATE TABLE outbox (" + eventColumns + `, key text);
 		INSERT INTO outbox (id, payload) VALUES (1000, 'sent'), (1001, 'waiting'); ALTER SEQUENCE outbox_id_seq RESTART 2000`)
-	u.configure("mapping: {columns: {sentAt: relay_sent_at}}")
+	u.configure("mapping: {columns: {sentAt: relay_sent_at}}\n" + deleteRows)
 	block := strings.ReplaceAll(guideBlocks(u.t)("existing-tables/mark"), `"OutboxEvent"`, "outbox")
 	u.requireUnanswered(block)
 	for _, command := range []string{check, apply + publishRows, provision + publishRows, apply + " --existing-rows skip"} {

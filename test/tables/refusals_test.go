@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -86,8 +87,9 @@ func testOtherPartsAreNotInvented(u *user) {
 func (u *user) serve(settings, flags string) {
 	u.sql("CREATE TABLE outbox (" + eventColumns + `, key text DEFAULT 'k', event_type text, created_at timestamptz NOT NULL DEFAULT now());
 		INSERT INTO outbox (payload, created_at) VALUES ('old', '2020-01-01')`)
-	u.configure(settings)
+	u.configure(cmp.Or(settings, deleteRows))
 	u.run(apply + flags)
+	u.configure(settings)
 	u.sql("INSERT INTO outbox (payload, created_at) VALUES ('new', '2021-01-01')")
 	u.run(drain)
 }

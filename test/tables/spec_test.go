@@ -58,7 +58,7 @@ func testJobResultNamesTheObstacle(u *user) {
 	// The Job could add everything that the second mapping lacks.
 	for _, mapping := range []string{"", "mapping: {columns: {key: aggregate_id, eventID: id}}"} {
 		u.configure(mapping)
-		assert.Contains(u.t, result(""), `"code":"StatusUnmapped","details":["status","candidate_processed_at"]`)
+		assert.Contains(u.t, result(""), `"code":"StatusUnmapped","details":["retention","status","candidate_processed_at"]`)
 	}
 	u.configure("mapping: {columns: {key: aggregate_id}}")
 	assert.Contains(u.t, result(publishRows), `"code":"ColumnsMissing","details":["event_id"]`)

@@ -99,7 +99,9 @@ func TestExistingTables(t *testing.T) {
 		"business column":        testBusinessColumnOnAServedTable, "due time and mark": testDueTimeAndMark,
 		"placeholders of other guides": testPlaceholdersOfOtherGuides, "unfinished mark": testUnfinishedMark,
 		"no suggestion after a rename": testNoSuggestionAfterARename, "no suggestion after a strip": testNoSuggestionAfterAStrip,
-		"no suggestion in rows": testNoSuggestionInRows,
+		"no suggestion in rows":    testNoSuggestionInRows,
+		"retention has no default": testRetentionHasNoDefaultForATableWithRows, "retention and existing rows": testRetentionAndExistingRowsAreAskedAtOnce,
+		"retention with hidden rows": testRetentionIsAskedIfRowsAreHidden, "retention keeps its default": testRetentionKeepsItsDefaultElsewhere,
 	}
 	for _, columnType := range effort.EveryNth(4, []string{"bytea", "text", "json", "jsonb"}) {
 		tests["recipes for "+columnType] = func(u *user) { testRecipesTakeAnyPayload(u, columnType) }

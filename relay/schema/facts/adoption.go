@@ -1,6 +1,8 @@
 package facts
 
 import (
+	"context"
+
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
@@ -65,6 +67,20 @@ func (f Facts) IsOfEarlierVersion() bool {
 		return false
 	}
 	return f.Caller.IsRelay || relayIndex(f, "shards").Valid
+}
+
+// ReadRetentionNeed finds out whether relays would delete the rows of the application's own table
+// without having been told to. Those rows may be its history, with columns that reach no record.
+// No fleet can be publishing from such a table, because it lacks the relays' columns.
+func ReadRetentionNeed(ctx context.Context, db *Session, f Facts) (Facts, error) {
+	isNew := !f.WasServed() && !f.IsOfEarlierVersion()
+	if !f.Use.DeletesByDefault || len(f.Planned) == 0 || !isNew {
+		return f, nil
+	}
+	hasRows, err := HasRow(ctx, db, f, "true")
+	mayHideRows := err != nil || len(f.Restrictions) > 0 // The role lacks SELECT, or row security applies.
+	f.NeedsRetentionPolicy = hasRows || mayHideRows
+	return f, UnlessDenied(err)
 }
 
 // relayIndex returns the index with Relayfleet's default name, such as outbox_due for the suffix

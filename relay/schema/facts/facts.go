@@ -47,6 +47,10 @@ type Facts struct {
 	// Definition holds the columns, indexes and constraints. ReadDefinition fills it.
 	Definition
 
+	// NeedsRetentionPolicy says that the table must not be changed until the user has chosen
+	// whether relays delete its rows. ReadRetentionNeed sets it.
+	NeedsRetentionPolicy bool
+
 	// SuggestedColumns are the columns that schema suggest would take for MissingInputs, by
 	// role. Package suggest reads them.
 	SuggestedColumns map[string]string
@@ -128,6 +132,8 @@ type Use struct {
 	Order sqlstore.Order
 	// Retention is nil if published rows are kept.
 	Retention *sqlstore.Retention
+	// DeletesByDefault says that the user has not chosen Retention.
+	DeletesByDefault bool
 	// Pooling is how the database is reached; unset: settings.PoolingSession.
 	Pooling settings.Pooling
 	// Preset names the preset that the mapping is based on.

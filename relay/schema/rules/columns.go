@@ -48,10 +48,27 @@ func judgeMissing(ctx context.Context, db *facts.Session, f facts.Facts, found F
 		found.Details = candidateDetails(f, candidates)
 	}
 	found = adviseMissing(f, found, candidates)
+	if f.NeedsRetentionPolicy {
+		return askForRetention(found), nil
+	}
 	if len(candidates["sequence"]) > 0 {
 		return found, nil
 	}
 	return withNumber(ctx, db, f, found)
+}
+
+// RetentionQuestion asks what relays should do with the rows of a table that is new to them.
+const RetentionQuestion = "the table's rows may be your application's history, so set retention.policy in the settings file " +
+	"or the OutboxRelay: " + problem.RetentionChoices
+
+// askForRetention puts that question before the advice on missing columns. The status only shows it
+// once the mapping fits.
+func askForRetention(found Finding) Finding {
+	if found.additive {
+		found.Details = []string{problem.DetailRetention}
+	}
+	found.Advice = RetentionQuestion + ". After that, " + found.Advice
+	return found
 }
 
 func adviseMissing(f facts.Facts, found Finding, candidates map[string][]string) Finding {

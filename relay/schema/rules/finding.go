@@ -10,6 +10,7 @@ package rules
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -62,8 +63,13 @@ type Finding struct {
 // them.
 func (f Finding) IsAdditive() bool { return f.additive }
 
-// NeedsUser is true for a blocking finding that schema apply cannot fix.
-func (f Finding) NeedsUser() bool { return f.Severity == Blocking && !f.additive }
+// NeedsUser is true for a blocking finding that schema apply cannot fix, or only after an answer.
+func (f Finding) NeedsUser() bool {
+	return f.Severity == Blocking && (!f.additive || f.AsksForRetention())
+}
+
+// AsksForRetention says whether the user must set retention.policy before the table is changed.
+func (f Finding) AsksForRetention() bool { return slices.Contains(f.Details, problem.DetailRetention) }
 
 // ForbidsPurge says whether retention must delete nothing while the finding lasts.
 func (f Finding) ForbidsPurge() bool { return f.pausesPurge || f.Severity == Blocking }

@@ -36,6 +36,10 @@ func History(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, 
 		}
 		found.Message += ". With --existing-rows publish: " + existing
 	}
+	if f.NeedsRetentionPolicy {
+		found.Details = append([]string{problem.DetailRetention}, found.Details...)
+		found.Advice += ". Besides, " + RetentionQuestion
+	}
 	return []Finding{found}, nil
 }
 
@@ -388,6 +392,8 @@ func countRows(n int64, adjective string) string {
 
 func afterPublishing(f facts.Facts) string {
 	switch {
+	case f.NeedsRetentionPolicy:
+		return "keep or delete them, as you set in retention.policy"
 	case f.Use.Retention == nil:
 		return "keep them"
 	case f.DeletesAtOnce():
