@@ -88,7 +88,7 @@ func TestGitOps(t *testing.T) {
 		require.NoError(t, testStack.Kubectl.Apply(t.Context(), fmt.Sprintf(databaseSecret, name, s.database.PodURL, s.database.CA)))
 		createOutbox(t, s.pool, "Queue", name)
 	}
-	g.upgradeInEitherOrder()
+	g.upgradeLeavesNoDrift()
 	g.wrongTableFailsAndIsCorrected()
 	g.wrongTopicFailsAndRecovers()
 	g.outageIsNoFailure()
@@ -153,9 +153,8 @@ func (g gitOps) stopSyncing() {
 	kubectlOutput(g.t, "delete", "application/argo", "-n", "argocd", "--timeout=2m")
 }
 
-// upgradeInEitherOrder upgrades the operator twice, under load. The manifests in Git move to
-// v1beta1 after the first upgrade, and before the second.
-func (g gitOps) upgradeInEitherOrder() {
+// upgradeLeavesNoDrift upgrades the operator under load.
+func (g gitOps) upgradeLeavesNoDrift() {
 	t, previous := g.t, buildPrevious(g.t)
 	var fleets []*storedFleet
 	install := func(folder, image string) {
@@ -166,20 +165,6 @@ func (g gitOps) upgradeInEitherOrder() {
 		for _, f := range fleets {
 			f.awaitImage(image)
 		}
-	}
-	commits := 0
-	commit := func(manifest func(*storedFleet) string) {
-		commits++
-		manifests := map[string]string{}
-		for _, f := range fleets {
-			manifests[f.namespace] = strings.Replace(manifest(f), "scaling: {", fmt.Sprintf("scaling: {cooldownSeconds: %d, ", 60+commits), 1)
-		}
-		g.commit(t, manifests)
-		for _, f := range fleets {
-			f.kubectl("wait", "outboxrelay/"+f.name, "--for=create", "--timeout=3m")
-			f.kubectl("wait", "outboxrelay/"+f.name, fmt.Sprint("--for=jsonpath={.spec.scaling.cooldownSeconds}=", 60+commits), "--timeout=3m")
-		}
-		g.await("^True", "^Healthy Synced Succeeded")
 	}
 	state := func(read func(*storedFleet) string) (both []string) {
 		for _, f := range fleets {
@@ -198,26 +183,20 @@ func (g gitOps) upgradeInEitherOrder() {
 	}
 
 	install(previous, previousImage)
+	manifests := map[string]string{}
 	for _, name := range gitOpsTools {
-		f := &storedFleet{namespace: name, name: "rows", version: "v1alpha1", spec: inRows + provisioned}
+		f := &storedFleet{namespace: name, name: "rows", spec: inRows + provisioned}
 		f.prepare(t, previous, "--preset", "Relayfleet")
-		fleets = append(fleets, f)
+		fleets, manifests[name] = append(fleets, f), f.manifest()
 	}
 	g.startSyncing()
-	commit((*storedFleet).manifest)
+	g.commit(t, manifests)
+	for _, f := range fleets {
+		f.kubectl("wait", "outboxrelay/"+f.name, "--for=create", "--timeout=3m")
+	}
+	g.await("^True", "^Healthy Synced Succeeded")
 	stored := state((*storedFleet).stored)
 
-	install(stack.Root(), testStack.Image)
-	g.commit(t, nil)
-	g.await(`^False .*(v1alpha1|could not find the requested resource)`, ".")
-	require.Equal(t, stored, state((*storedFleet).stored), "a tool has pruned what it cannot apply")
-	commit(func(f *storedFleet) string { return strings.ReplaceAll(f.manifest(), "v1alpha1", "v1beta1") })
-	requireNoDrift()
-	require.Equal(t, stored, state((*storedFleet).stored))
-
-	install(previous, previousImage)
-	commit((*storedFleet).manifest)
-	commit((*storedFleet).movedManifest)
 	install(stack.Root(), testStack.Image)
 	requireNoDrift()
 	require.Equal(t, stored, state((*storedFleet).stored))

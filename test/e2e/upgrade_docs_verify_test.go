@@ -8,16 +8,12 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/test/kit/load"
 	"github.com/relayfleet/relayfleet/test/kit/releases"
@@ -35,9 +31,7 @@ const (
 // upgradeRun is an installation with fleets under load.
 type upgradeRun struct {
 	*docsShell
-	// upgraded fleets follow the operator's version. The others are in rows without ordering.mode, so
-	// they keep the relays of the previous release.
-	upgraded, unordered []*storedFleet
+	fleets []*storedFleet
 }
 
 // TestUpgradeAndGoBack follows docs/operations/upgrade.md from the previous release and back with
@@ -47,76 +41,58 @@ func TestUpgradeAndGoBack(t *testing.T) {
 	previous := buildPrevious(t)
 	u := installPrevious(t, previous)
 	var (
-		// These are applied with kubectl.
-		halted    = &storedFleet{name: "halted", version: "v1beta1", spec: allChildren}
-		rows      = &storedFleet{name: "rows", version: "v1alpha1", spec: inRows + provisioned}
-		unordered = &storedFleet{name: "unordered", version: "v1alpha1", spec: allChildren}
-		// These are applied with Helm.
-		once      = &storedFleet{name: "once", version: "v1beta1", spec: "  delivery: ExactlyOnce\n"}
-		moved     = &storedFleet{name: "moved", version: "v1alpha1", spec: inRows, executes: true}
-		forgotten = &storedFleet{name: "forgotten", version: "v1alpha1"}
+		halted   = &storedFleet{name: "halted", spec: allChildren}
+		once     = &storedFleet{name: "once", spec: "  delivery: ExactlyOnce\n"}
+		rows     = &storedFleet{name: "rows", spec: inRows + provisioned + allChildren}
+		replayed = &storedFleet{name: "replayed", spec: inRows, executes: true}
 	)
-	u.upgraded, u.unordered = []*storedFleet{halted, rows, once, moved}, []*storedFleet{unordered, forgotten}
-	for _, f := range u.fleets() {
+	u.fleets = []*storedFleet{halted, once, rows, replayed}
+	for _, f := range u.fleets {
 		f.namespace = upgradeNamespace
 	}
 	halted.prepare(t, previous, "--preset", "Queue")
 	once.prepare(t, previous, "--preset", "Queue", "--delivery", "ExactlyOnce", "--own-schema")
-	for _, f := range []*storedFleet{rows, unordered, moved, forgotten} {
-		f.prepare(t, previous, "--preset", "Relayfleet")
-	}
+	rows.prepare(t, previous, "--preset", "Relayfleet")
+	replayed.prepare(t, previous, "--preset", "Relayfleet")
 	halted.haltKeys()
 	rows.failEvents()
-	moved.failEvents()
-	u.bash("kubectl apply --server-side -f -", halted.manifest()+"---"+unordered.manifest())
-	u.bash("kubectl apply -f -", rows.manifest())
-	for _, f := range []*storedFleet{once, moved, forgotten} {
-		u.bash(helmApply(f), f.manifest())
+	replayed.failEvents()
+	applyFleets := func() {
+		u.bash("kubectl apply --server-side -f -", halted.manifest()+"---"+once.manifest())
+		u.bash("kubectl apply -f -", rows.manifest()+"---"+replayed.manifest())
 	}
-	for _, f := range u.fleets() {
+	applyFleets()
+	for _, f := range u.fleets {
 		f.awaitImage(previousImage)
 	}
 	halted.awaitHalted()
 	halted.kubectl("wait", "outboxreplays", "--all", "--for=condition=Ready", "--timeout=3m")
-	require.Equal(t, "10", moved.get("outboxreplay/moved", "{.status.replayed}"))
+	require.Equal(t, "10", replayed.get("outboxreplay/replayed", "{.status.replayed}"))
 
 	stored := func() []string {
 		const record = "SELECT (fleet_uid, fleet_name, cluster_id, topic) FROM "
 		all := []string{
 			halted.shop.query(t, "SELECT array_agg(o ORDER BY id) FROM outbox AS o WHERE failed_at IS NOT NULL"),
 			halted.shop.query(t, record+"relayfleet_destination"), once.shop.query(t, record+"relayfleet.relayfleet_destination"),
-			moved.shop.query(t, "SELECT array_agg(r::text ORDER BY r::text) FROM relayfleet_replay AS r"),
+			replayed.shop.query(t, "SELECT array_agg(r::text ORDER BY r::text) FROM relayfleet_replay AS r"),
 		}
-		for _, f := range u.fleets() {
+		for _, f := range u.fleets {
 			all = append(all, f.stored())
 		}
 		return all
 	}
 	before := stored()
-	finishWatch := watchStatuses(t, upgradeNamespace, []string{halted.name, rows.name, once.name, moved.name})
+	finishWatch := watchStatuses(t, upgradeNamespace, []string{halted.name, rows.name, once.name, replayed.name})
 	roll := func(image string, blocks ...string) {
 		u.expectOneRoll(image, blocks...)
 		require.Equal(t, before, stored())
 	}
 
-	u.bash(helmApply(moved), moved.movedManifest())
 	roll(releasedImage(t), "upgrade/manifest")
 	u.expectNoRoll(func() {
 		u.run("helm/adopt")
 		u.awaitManagers(releasedImage(t))
-		u.bash("kubectl apply --server-side -f -", halted.manifest())
-		u.bash("kubectl apply -f -", strings.ReplaceAll(rows.manifest(), "v1alpha1", "v1beta1"))
-		require.Equal(t, before, stored())
-		u.bash("kubectl apply -f -", rows.movedManifest())
-		u.bash(helmApply(once), once.manifest())
-		u.bash(helmApply(moved), moved.movedManifest())
-
-		// Helm must read the release's previous manifest too, so it is too late to change only the chart.
-		refusal, err := u.command("helm upgrade forgotten moved -n " + upgradeNamespace + " --dry-run=server").CombinedOutput()
-		require.Error(t, err)
-		require.Contains(t, string(refusal), `no matches for kind "OutboxRelay" in version "outbox.relayfleet.io/v1alpha1"`)
-		forgotten.kubectl("delete", "secrets", "-l", "owner=helm,name=forgotten")
-		u.bash(helmApply(forgotten)+" --take-ownership", forgotten.movedManifest())
+		applyFleets()
 	})
 	roll(previousImage, "remove/helm", "upgrade/back")
 
@@ -133,17 +109,18 @@ func TestUpgradeAndGoBack(t *testing.T) {
 	rows.kubectl("wait", "outboxreplay/rows", "--for=jsonpath={.status.replayed}=10", "--timeout=3m")
 	require.Equal(t, "0", once.shop.query(t, "SELECT sum(in_doubt) FROM relayfleet.relayfleet_journal"))
 	finishWatch()
-	for _, f := range u.fleets() {
+	for _, f := range u.fleets {
 		f.finishLoad()
 	}
 
+	// The garbage collector cannot find an owner by v1alpha1, which stored children may still name.
 	// Some replays go before their fleets, and the others after them.
-	halted.kubectl("get", "podmonitor/halted-relay", "podmonitor/unordered-relay")
+	halted.nameOwnerAsV1alpha1()
+	rows.nameOwnerAsV1alpha1()
 	u.bash(`remove() { kubectl delete -n `+upgradeNamespace+` --timeout=2m "$@"; }
-		remove --cascade=foreground outboxreplay/halted outboxrelay/{rows,unordered}
-		remove --cascade=background outboxreplay/{corrected,rows,forgotten} outboxrelay/{halted,forgotten}
-		remove --cascade=foreground outboxreplay/unordered
-		helm uninstall once moved -n `+upgradeNamespace, "")
+		remove --cascade=foreground outboxreplay/halted outboxrelay/{rows,once}
+		remove --cascade=background outboxreplay/{corrected,rows,replayed} outboxrelay/{halted,replayed}
+		remove --cascade=foreground outboxreplay/once`, "")
 	awaitNothingLeft(t, upgradeNamespace, childKinds+",podmonitors")
 }
 
@@ -164,15 +141,15 @@ func installPrevious(t *testing.T, previous string) *upgradeRun {
 	return u
 }
 
-// helmApply returns a script that installs or upgrades a chart with the manifest on its input.
-func helmApply(f *storedFleet) string {
-	return fmt.Sprintf(`mkdir -p %[1]s/templates
-		echo '{apiVersion: v2, name: %[1]s, version: 1.0.0}' >%[1]s/Chart.yaml
-		cat >%[1]s/templates/all.yaml
-		helm upgrade --install %[1]s ./%[1]s -n %[2]s`, f.name, f.namespace)
+// nameOwnerAsV1alpha1 changes the owner references of a fleet that has allChildren. The PodMonitor
+// comes first, because the operator only looks at it when it sees the Deployment.
+func (f *storedFleet) nameOwnerAsV1alpha1() {
+	f.t.Helper()
+	const patch = `[{"op": "replace", "path": "/metadata/ownerReferences/0/apiVersion", "value": "outbox.relayfleet.io/v1alpha1"}]`
+	for _, kind := range []string{"podmonitor", "networkpolicy", "poddisruptionbudget", "serviceaccount", "deployment"} {
+		f.kubectl("patch", kind, f.name+"-relay", "--type=json", "--patch", patch)
+	}
 }
-
-func (u *upgradeRun) fleets() []*storedFleet { return slices.Concat(u.upgraded, u.unordered) }
 
 // revision counts the fleet's pod templates so far. Counting ReplicaSets would miss a return to an
 // earlier template.
@@ -186,7 +163,7 @@ func (f *storedFleet) revision() int {
 func (u *upgradeRun) expectOneRoll(image string, blocks ...string) {
 	u.t.Helper()
 	started, revisions := time.Now(), map[*storedFleet]int{}
-	for _, f := range u.upgraded {
+	for _, f := range u.fleets {
 		revisions[f] = f.revision()
 	}
 	u.run(blocks...)
@@ -194,14 +171,6 @@ func (u *upgradeRun) expectOneRoll(image string, blocks ...string) {
 	for f, before := range revisions {
 		f.awaitImage(image)
 		require.Equal(u.t, before+1, f.revision(), f.name)
-	}
-	for _, f := range u.unordered {
-		f.await("asks for ordering.mode only under the new operator", func(o *observedFleet) bool {
-			stalled := meta.FindStatusCondition(o.Status.Conditions, v1beta1.ConditionStalled)
-			asks := stalled != nil && strings.Contains(stalled.Message, "ordering.mode")
-			return asks == (image != previousImage)
-		})
-		require.Equal(u.t, 1, f.revision(), f.name)
 	}
 	u.t.Log(blocks, time.Since(started).Round(time.Second))
 }

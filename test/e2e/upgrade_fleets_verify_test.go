@@ -40,7 +40,7 @@ func buildPrevious(t *testing.T) string {
 
 // These are lines for storedFleet.spec.
 const (
-	inRows      = "  ordering: {mode: None}\n"
+	inRows      = "  mapping: {preset: Relayfleet}\n  ordering: {mode: None}\n"
 	provisioned = "  provision: {table: {ownerURIFrom: {secretKeyRef: {name: rows, key: owner}}}}\n"
 	allChildren = "  podMonitor: {mode: Create}\n  networkPolicy: {mode: Create}\n"
 )
@@ -48,7 +48,7 @@ const (
 // storedFleet is a fleet under load that the previous release has stored, with a replay of the same
 // name.
 type storedFleet struct {
-	namespace, name, version, spec string
+	namespace, name, spec string
 	// executes is false if the replay only counts.
 	executes bool
 
@@ -68,7 +68,8 @@ func (f *storedFleet) prepare(t *testing.T, previous string, schemaFlags ...stri
 	}
 	s := newShop(t, f.namespace+"_"+f.name, newTables)
 	s.checker.Ordered = isQueue
-	s.exec(t, runProgram(t, filepath.Join(previous, "bin", "relayfleet"), append([]string{"schema", "print", "--role", s.relayRole()}, schemaFlags...)...))
+	args := append([]string{"schema", "print", "--payload", "bytea", "--role", s.relayRole()}, schemaFlags...)
+	s.exec(t, runProgram(t, filepath.Join(previous, "bin", "relayfleet"), args...))
 	f.t, f.shop, f.createdAt, f.finishLoad = t, s, time.Now(), s.startLoad(t)
 	f.kubectl("create", "secret", "generic", f.name, "--from-literal=uri="+testStack.Database().PodURL(s.name, s.relayRole()),
 		"--from-literal=owner="+s.database.PodURL, "--from-literal=ca.crt="+s.database.CA)
@@ -76,35 +77,29 @@ func (f *storedFleet) prepare(t *testing.T, previous string, schemaFlags ...stri
 
 func (f *storedFleet) manifest() string {
 	return fmt.Sprintf(`
-apiVersion: outbox.relayfleet.io/%[3]s
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata: {name: %[2]s, namespace: %[1]s}
 spec:
   table: outbox
-  topic: %[4]s
+  topic: %[3]s
   database:
     uriFrom: {secretKeyRef: {name: %[2]s, key: uri}}
     tls: {caFrom: {secretKeyRef: {name: %[2]s, key: ca.crt}}}
-  kafka: {bootstrapServers: [%[5]q]}
+  kafka: {bootstrapServers: [%[4]q]}
   scaling: {minReplicas: 2, maxReplicas: 2}
   pod: {resources: {requests: {cpu: 10m, memory: 32Mi}}}
-%[6]s---
-apiVersion: outbox.relayfleet.io/%[3]s
+%[5]s---
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxReplay
 metadata: {name: %[2]s, namespace: %[1]s}
 spec:
   relay: {name: %[2]s}
-  selection: {failedBefore: %[7]q}
-  execute: %[8]t
+  selection: {failedBefore: %[6]q}
+  execute: %[7]t
   reason: stored
   requestedBy: the test
-`, f.namespace, f.name, f.version, f.shop.name, testStack.PodBrokers[0], f.spec, f.createdAt.UTC().Format(time.RFC3339), f.executes)
-}
-
-// movedManifest is a manifest of v1alpha1 after the step of the changelog.
-func (f *storedFleet) movedManifest() string {
-	return strings.NewReplacer("v1alpha1", "v1beta1",
-		"  kafka: {", "  mapping: {preset: Relayfleet}\n  destination: {protect: false}\n  kafka: {compression: LZ4, ").Replace(f.manifest())
+`, f.namespace, f.name, f.shop.name, testStack.PodBrokers[0], f.spec, f.createdAt.UTC().Format(time.RFC3339), f.executes)
 }
 
 func (f *storedFleet) kubectl(args ...string) string {
@@ -117,16 +112,14 @@ func (f *storedFleet) get(object, path string) string {
 	return f.kubectl("get", object, "-o", "jsonpath="+path)
 }
 
-// stored returns what neither an upgrade nor a change of the API version may change. Events show
-// each run of the provisioning Job, although the Job may be gone.
+// stored returns what an upgrade must not change. Events show each run of the provisioning Job,
+// although the Job may be gone.
 func (f *storedFleet) stored() string {
 	f.t.Helper()
-	values := f.get("outboxrelay/"+f.name, "{.spec.mapping.preset} {.spec.kafka.compression} {.spec.destination.protect}")
-	require.Equal(f.t, map[string]string{"v1alpha1": "Relayfleet LZ4 false", "v1beta1": "Queue None true"}[f.version], values, f.name)
 	jobs := f.kubectl("get", "events", "--field-selector=reason=SuccessfulCreate,involvedObject.name="+f.name+"-provision", "-o", "name")
 	require.Equal(f.t, strings.Contains(f.spec, "provision:"), jobs != "", "%s: %s", f.name, jobs)
 	return strings.Join([]string{
-		f.get("outboxrelay/"+f.name, "{.metadata.name} {.metadata.uid} {.status.provisionedFor}"), jobs,
+		f.get("outboxrelay/"+f.name, "{.metadata.name} {.metadata.uid} {.spec} {.status.provisionedFor}"), jobs,
 		f.get("deployment/"+f.name+"-relay", "{.metadata.uid}"),
 		f.get("outboxreplay/"+f.name, "{.metadata.uid} {.status.request} {.status.selected} {.status.replayed} {.status.finishedAt}"),
 	}, " ")

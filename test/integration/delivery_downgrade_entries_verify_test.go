@@ -64,7 +64,8 @@ func buildPrevious(t *testing.T) string {
 // replaceTablesWithThoseOf leaves only what the program's schema print creates and grants.
 func (f *onceFleet) replaceTablesWithThoseOf(program string) {
 	f.t.Helper()
-	f.replaceTables(f.runProgram(program, "schema", "print", "--preset", "Queue", "--table", "public.outbox", "--role", f.Role, "--delivery", "ExactlyOnce"))
+	f.replaceTables(f.runProgram(program, "schema", "print", "--preset", "Queue", "--table", "public.outbox", "--payload", "bytea",
+		"--role", f.Role, "--delivery", "ExactlyOnce"))
 }
 
 // replaceTables leaves only what the DDL creates and grants.

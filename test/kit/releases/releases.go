@@ -6,4 +6,4 @@
 package releases
 
 // Previous is a commit, because that version has no tag.
-const Previous = "3a98f464"
+const Previous = "abe7f961"
