@@ -46,10 +46,9 @@ Anything you do on the page uses your own permissions.`,
 			if err != nil {
 				return err
 			}
-			url := server.URL(listener)
-			fmt.Fprintln(c.OutOrStdout(), url)
+			fmt.Fprintln(c.OutOrStdout(), server.URL(listener))
 			if !noBrowser {
-				go openBrowser(c, url) // Some openers return only when the browser ends.
+				go openBrowser(c, server.BrowserURL(listener)) // Some openers return only when the browser ends.
 			}
 			return server.Serve(ctx, listener)
 		},

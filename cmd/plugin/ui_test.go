@@ -85,20 +85,28 @@ func TestUIAnswersOnlyWithItsToken(t *testing.T) {
 	}
 }
 
-func TestUIOpensTheBrowser(t *testing.T) {
+func TestUIOpensTheBrowserWithAnAddressThatWorksOnce(t *testing.T) {
 	kubeconfig, programs := plugintest.Kubeconfig(t, "admin", "system:masters"), t.TempDir()
 	opener := filepath.Join(programs, "xdg-open")
 	require.NoError(t, os.WriteFile(opener, []byte("#!/bin/sh\nprintf %s \"$1\" >\"$0.url\"\nexit 1\n"), 0o755))
 	t.Setenv("PATH", programs)
 	address := startUI(t, "--kubeconfig", kubeconfig)
+	var opened []byte
 	require.Eventually(t, func() bool {
-		opened, _ := os.ReadFile(opener + ".url")
-		return string(opened) == address
+		opened, _ = os.ReadFile(opener + ".url")
+		return len(opened) > 0
 	}, time.Minute, 20*time.Millisecond)
-	response, err := http.Get(address)
-	require.NoError(t, err, "an opener that fails does not end the server")
-	defer response.Body.Close()
-	require.Equal(t, http.StatusOK, response.StatusCode)
+	requireVisit := func(url string, status int, endsAt string) {
+		response, err := http.Get(url)
+		require.NoError(t, err, "an opener that fails does not end the server")
+		defer response.Body.Close()
+		require.Equal(t, status, response.StatusCode)
+		require.Equal(t, endsAt, response.Request.URL.String())
+	}
+	requireVisit(string(opened), http.StatusOK, address)
+	requireVisit(string(opened), http.StatusForbidden, string(opened))
+	requireVisit(address, http.StatusOK, address)
+	require.NotContains(t, string(opened), filepath.Base(address))
 }
 
 func TestUIExplainsWhyItCannotStart(t *testing.T) {

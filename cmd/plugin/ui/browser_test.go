@@ -39,11 +39,12 @@ func TestInBrowser(t *testing.T) {
 		{"odd events and their dialogs", testOddEvents},
 		{"frozen and restarted command", testFrozenCommand},
 		{"few rights", testFewRights},
+		{"the browser's address works once", testBrowserAddress},
 		{"read-only below a base path", testReadOnly},
 		{"lost connections", testLostConnections},
 		{"many fleets", testManyFleets},
 	}
-	for _, c := range effort.Pick(cases[:8], cases) {
+	for _, c := range effort.Pick(cases[:9], cases) {
 		t.Run(c.name, func(t *testing.T) { c.run(t, chromium) })
 	}
 }
@@ -399,6 +400,24 @@ func testReadOnly(t *testing.T, chromium browser) {
 	b.click("#failed .link")
 	b.shows("dialog", "FAILED event 1", "too large")
 	b.equals(textsOf("dialog button"), "Close")
+}
+
+func testBrowserAddress(t *testing.T, chromium browser) {
+	t.Helper()
+	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", nil)
+	s := startSite(t, Options{BasePath: "/tools", Token: "TOKEN"})
+	b := chromium.openAt(t, "http://"+s.address, s.browserURL)
+	b.expectsFailedRequests = true
+	b.shows("tbody", relay.Namespace)
+	b.equals("location.href", s.url)
+	b.do(chromedp.Reload())
+	b.shows("tbody", relay.Namespace)
+
+	b.do(chromedp.Navigate(s.browserURL))
+	b.shows("body", "works only once")
+	b.equals("location.href", s.browserURL)
+	b.do(chromedp.Navigate(s.url))
+	b.shows("tbody", relay.Namespace)
 }
 
 // testFewRights is a user who may only read the fleets of the context's namespace.

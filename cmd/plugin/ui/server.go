@@ -41,6 +41,8 @@ type Server struct {
 	options Options
 	login   *login
 	scope   fleet.Scope
+	// ticket is nil unless BrowserURL has issued one.
+	ticket *ticket
 	// adviceFlags are added to suggested commands. They include --context, because the user may
 	// switch contexts while the page is open.
 	adviceFlags []string
@@ -115,6 +117,9 @@ func (s *Server) handler() http.Handler {
 	site.Handle(base+"/", http.StripPrefix(base, http.FileServerFS(assets)))
 	if s.options.Token != "" {
 		site.HandleFunc("/", refuseWithoutToken)
+	}
+	if s.ticket != nil {
+		site.Handle("GET "+s.ticket.path, s.ticket)
 	}
 	return loopbackOnly(withSecurityHeaders(site))
 }

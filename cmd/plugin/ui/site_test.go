@@ -86,10 +86,10 @@ func (p *proxy) connect() (*fleet.Cluster, error) {
 
 // site is a running Server. The test plays its relays.
 type site struct {
-	url     string
-	address string
-	cluster *proxy
-	stop    func()
+	url, browserURL string
+	address         string
+	cluster         *proxy
+	stop            func()
 
 	failed atomic.Pointer[[]fleet.FailedEvent]
 	execs  atomic.Int64
@@ -144,7 +144,7 @@ func (s *site) serve(t *testing.T, options Options) {
 	}
 	listener, err := Listen(t.Context(), s.address)
 	require.NoError(t, err)
-	s.url, s.address = server.URL(listener), listener.Addr().String()
+	s.url, s.browserURL, s.address = server.URL(listener), server.BrowserURL(listener), listener.Addr().String()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context())) // Tabs close first, or they would log the lost connection.
 	var serving sync.WaitGroup
 	serving.Go(func() { assert.NoError(t, server.Serve(ctx, freezableListener{listener, &s.frozen})) })

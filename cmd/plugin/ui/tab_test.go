@@ -52,12 +52,19 @@ type tab struct {
 
 func (chromium browser) open(t *testing.T, s *site, query string) *tab {
 	t.Helper()
+	site := strings.TrimSuffix(s.url, "/")
+	return chromium.openAt(t, site, site+query)
+}
+
+// openAt opens a tab whose requests must all begin with site.
+func (chromium browser) openAt(t *testing.T, site, url string) *tab {
+	t.Helper()
 	ctx, closeTab := chromedp.NewContext(chromium.ctx)
 	b := &tab{t: t, ctx: ctx}
 	require.NoError(t, chromedp.Do(ctx))
 	var console []string
 	var listening sync.WaitGroup
-	messages, requests, site := chromedp.Console(ctx), chromedp.Events(ctx, network.RequestWillBeSent), strings.TrimSuffix(s.url, "/")
+	messages, requests := chromedp.Console(ctx), chromedp.Events(ctx, network.RequestWillBeSent)
 	listening.Go(func() {
 		for message, err := range messages {
 			if err == nil {
@@ -85,7 +92,7 @@ func (chromium browser) open(t *testing.T, s *site, query string) *tab {
 	_, err := chromedp.Call(ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: holdLongTimers})
 	require.NoError(t, err)
 	b.emulate(1200, "light")
-	b.do(chromedp.Navigate(site + query))
+	b.do(chromedp.Navigate(url))
 	return b
 }
 
