@@ -21,6 +21,11 @@ var destinationMutations = []mutation{
 		test{destination, "TestJudge"},
 	},
 	{
+		"a copied settings file that counts as the original",
+		overlay.Change{File: destination + "/record.go", Old: ` && isUnchanged`},
+		test{destination, "TestJudge"},
+	},
+	{
 		"events that go to a replaced cluster before the record is asked",
 		overlay.Change{File: "relay/relay.go", Old: `r.kafkaCluster, r.admitCluster`, New: `r.kafkaCluster, nil`},
 		test{"test/integration", "TestRecordDecidesBeforeTheFirstEventToAReplacedCluster"},

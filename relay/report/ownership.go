@@ -56,6 +56,8 @@ type Refusal struct {
 	// Own is the destination of the refused fleet. Its ClusterID is empty until the broker has
 	// named it.
 	Own *Destination `json:"own,omitempty"`
+	// IsSameFleet is set if the record names the refused fleet. That only happens without an operator.
+	IsSameFleet bool `json:"-"`
 }
 
 // Cause returns a message that says which fleet the table belongs to, and how that fleet's
@@ -73,7 +75,7 @@ func (r Refusal) Cause(table string) string {
 	compare(describePart("topic", r.Refusing.Topic), describePart("topic", r.Own.Topic))
 	compare(r.Refusing.describeTopicFrom(), r.Own.describeTopicFrom())
 	owner := DescribeFleet(r.Refusing.Fleet)
-	if r.Refusing.Fleet != "" && r.Refusing.Fleet == r.Own.Fleet {
+	if r.Refusing.Fleet != "" && r.Refusing.Fleet == r.Own.Fleet && !r.IsSameFleet {
 		owner += " with another uid"
 	}
 	difference := "the recorded Kafka cluster or topicFrom differs from this fleet's"

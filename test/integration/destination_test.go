@@ -205,3 +205,43 @@ func TestTableChangesItsDestinationOnlyOnPurpose(t *testing.T) {
 	f.requireDrains()
 	require.Empty(t, f.record(), "the recorded fleet has turned its protection off")
 }
+
+func TestCopiedSettingsFileTakesNoEventsAlthoughItHasTheName(t *testing.T) {
+	t.Parallel()
+	f := newProtectedFleet(t)
+	f.Settings.Fleet.UID = ""
+	f.applySchema()
+	f.requireDrains()
+	original := f.Settings
+	staging, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ClusterID("staging"), kfake.SeedTopics(1, f.Name))
+	require.NoError(t, err)
+	t.Cleanup(staging.Close)
+
+	for _, change := range []func(){
+		func() { f.Settings.Topic = f.Name + "-copy" },
+		func() { f.Settings.Topic, f.Settings.Kafka.BootstrapServers = f.Name, staging.ListenAddrs() },
+	} {
+		before := f.Settings
+		change()
+		changed := f.Settings
+		output, err := f.publishOne()
+		require.Error(t, err, output)
+		require.EqualValues(t, 1, f.count("true"))
+		require.Contains(t, output, `belongs to fleet "shop/`+f.Name+`", and is protected for another destination`)
+		f.Settings = before
+		f.requireDrains()
+
+		// The line that the refusal names is all that an intended change needs, and only once.
+		advice := regexp.MustCompile(`set destination\.replaces: (\{clusterID: ".*\})`).FindStringSubmatch(output)
+		require.NotNil(t, advice, output)
+		f.Settings = changed
+		require.NoError(t, yaml.UnmarshalStrict([]byte(advice[1]), &f.Settings.Destination.Replaces))
+		f.requireDrains()
+		f.Settings = changed
+		f.requireDrains()
+	}
+
+	f.Settings = original
+	output, err := f.publishOne()
+	require.Error(t, err, "the original file has been replaced: %s", output)
+}

@@ -268,7 +268,10 @@ func (f *migratedFleet) useNewColumn(column string) {
 	f.columns[column] = newColumnName
 	f.correct = func() {
 		f.settings.mapColumn(column, newColumnName)
-		if strings.HasPrefix(column, "topicFrom.") { // This setting is part of the protected destination.
+		switch { // The source of a row's topic is part of the protected destination.
+		case column == "topic":
+			f.settings.set("destination.replaces.topicFrom.column", f.missing)
+		case strings.HasPrefix(column, "topicFrom."):
 			f.settings.mapColumn("destination.replaces."+column, f.missing)
 		}
 	}

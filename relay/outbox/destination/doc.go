@@ -6,16 +6,17 @@
 // relay obeys that record, whether its own fleet is protected or not:
 //
 //	the record names                  the relay     a protected fleet    an unprotected fleet
-//	this fleet                        may publish   updates the record   deletes the record
+//	this OutboxRelay                  may publish   updates the record   deletes the record
+//	this fleet, same destination      may publish   updates the record   deletes the record
 //	another fleet, same destination   may publish   records itself       leaves the record
 //	what destination.replaces names   may publish   records itself       deletes the record
 //	anything else                     is refused
 //
 // A fleet is identified by the UID of its OutboxRelay or, without the operator, by its namespace
-// and name. A relay that has neither counts as the recorded fleet only after it has written the
-// record itself, and only until it exits. Such a relay can therefore continue if the cluster behind
-// its address is replaced while it runs, as other fleets can. But a relay that is started from a
-// copy of its settings file is refused if the address leads to another cluster.
+// and name. A copy of a settings file has those too, so only a UID allows another destination.
+// There is one exception: a relay that has confirmed the record as its own continues if the cluster
+// behind its address is replaced while it runs. A relay that starts after such a change is refused,
+// unless a running one has updated the record.
 //
 // # Invariants
 //
@@ -36,7 +37,7 @@
 //  7. No fleet moves to another cluster unnoticed, or just because that cluster has answered first.
 //     Confirm has the relay approve each move, which waits for all bootstrap servers and logs it.
 //
-// During a rollout that changes the topic, previous and new relays each write their own
-// destination. Confirm repeats after ConfirmEvery, so the record ends up with the destination of
-// the relays that stay.
+// During a rollout that changes an OutboxRelay's topic, previous and new relays each write their
+// own destination. Confirm repeats after ConfirmEvery, so the record ends up with the destination
+// of the relays that stay. Without the operator, the previous relays are refused instead.
 package destination

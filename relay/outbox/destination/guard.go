@@ -188,13 +188,13 @@ func (g *Guard) judgeAll(records []record, own record, knowsCluster bool) (err e
 		if !knowsCluster {
 			judged.ClusterID = found.ClusterID // Until the cluster is known, judge by the topics alone.
 		}
-		switch v := judge(found, judged, g.options.Replaces); {
+		switch {
 		case g.hasRecorded(found):
-		case v == refused:
+		case judge(found, judged, g.options.Replaces) == refused:
 			refusal := refusalBy(found, own)
 			g.status.Refusal = refusal.Refusal
 			return &problem.Problem{Code: problem.DestinationProtected, Err: refusal}
-		case v != ofThisFleet && !knowsCluster:
+		case !knowsCluster && !found.hasSameResource(own):
 			err = &problem.Problem{Code: problem.Unchecked, Err: errors.New("the broker has not reported its cluster id yet")}
 		}
 	}
@@ -202,14 +202,14 @@ func (g *Guard) judgeAll(records []record, own record, knowsCluster bool) (err e
 }
 
 // hasRecorded says whether found is the record that this process has confirmed as its own. That is
-// how a relay whose fleet has neither UID nor name recognizes its record.
+// how a relay without the operator recognizes its record after its address has changed clusters.
 func (g *Guard) hasRecorded(found record) bool {
 	isRecordedCluster := g.recordedCluster != nil && found.ClusterID == *g.recordedCluster
 	namesThisFleet := found.FleetUID == g.own.FleetUID && found.FleetName == g.own.FleetName
 	return isRecordedCluster && found.hasSameTopics(g.own) && namesThisFleet
 }
 
-// RefusedError says that another fleet has recorded another destination for the table.
+// RefusedError says that the table is recorded with another destination.
 type RefusedError struct {
 	report.Refusal
 
@@ -217,7 +217,8 @@ type RefusedError struct {
 }
 
 func refusalBy(found, own record) *RefusedError {
-	return &RefusedError{report.Refusal{Refusing: found.reported(), Own: own.reported()}, found.outbox()}
+	refusal := report.Refusal{Refusing: found.reported(), Own: own.reported(), IsSameFleet: found.hasSameFleet(own)}
+	return &RefusedError{refusal, found.outbox()}
 }
 
 // Explain returns the two halves of the error's text.

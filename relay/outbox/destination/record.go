@@ -55,6 +55,10 @@ func (r record) hasSameFleet(other record) bool {
 	return r.FleetName != "" && r.FleetName == other.FleetName
 }
 
+// hasSameResource says whether both records are of one OutboxRelay. Only its UID proves that a
+// fleet is no copy, because a copied settings file has the original's name.
+func (r record) hasSameResource(other record) bool { return r.FleetUID != "" && r.hasSameFleet(other) }
+
 func (r record) hasSameTopics(other record) bool {
 	return r.Topic == other.Topic && r.topicFrom() == other.topicFrom()
 }
@@ -80,10 +84,11 @@ func judge(found, own record, replaces settings.Replaced) verdict {
 	namesEveryChange := isNamed(replaces.ClusterID, found.ClusterID, own.ClusterID) &&
 		isNamed(replaces.Topic, found.Topic, own.Topic) &&
 		isNamed(replaces.TopicFrom, found.topicFrom(), own.topicFrom())
+	isUnchanged := found.ClusterID == own.ClusterID && found.hasSameTopics(own)
 	switch {
-	case found.hasSameFleet(own):
+	case found.hasSameResource(own), found.hasSameFleet(own) && isUnchanged:
 		return ofThisFleet
-	case found.ClusterID == own.ClusterID && found.hasSameTopics(own):
+	case isUnchanged:
 		return sameDestination
 	case replaces != settings.Replaced{} && namesEveryChange:
 		return replaced

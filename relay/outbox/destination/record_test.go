@@ -24,7 +24,8 @@ func TestJudge(t *testing.T) {
 	otherTopic := changed(same, func(r *record) { r.Topic = "copy" })
 	otherCluster := changed(same, func(r *record) { r.ClusterID = "staging" })
 	byTemplate := changed(same, func(r *record) { r.TopicFromColumn, r.TopicFromTemplate = "", "{kind}" })
-	named := changed(original, func(r *record) { r.FleetUID = "" })
+	withoutUID := func(r *record) { r.FleetUID = "" }
+	named := changed(original, withoutUID)
 	nameless := changed(named, func(r *record) { r.FleetName = "" })
 	elsewhere := func(r *record) { r.Topic = "copy" }
 	for name, c := range map[string]struct {
@@ -45,7 +46,11 @@ func TestJudge(t *testing.T) {
 		"the cluster is named, but not the topic": {original, otherTopic, settings.Replaced{ClusterID: "prod"}, refused},
 		"the column is named":                     {original, byTemplate, settings.Replaced{TopicFrom: settings.TopicFrom{Column: "topic"}}, replaced},
 		"the record has no source of topics":      {changed(original, func(r *record) { r.TopicFromColumn = "" }), byTemplate, settings.Replaced{Topic: "orders"}, replaced},
-		"a name without the operator":             {named, changed(named, elsewhere), settings.Replaced{}, ofThisFleet},
+		"a name with the same destination":        {named, named, settings.Replaced{}, ofThisFleet},
+		"a name with another topic":               {named, changed(named, elsewhere), settings.Replaced{}, refused},
+		"a name with another cluster":             {named, changed(otherCluster, withoutUID), settings.Replaced{}, refused},
+		"a name with another source of topics":    {named, changed(byTemplate, withoutUID), settings.Replaced{}, refused},
+		"a name, and the topic is named":          {named, changed(named, elsewhere), settings.Replaced{Topic: "orders"}, replaced},
 		"a settings file with a resource's name":  {original, changed(named, elsewhere), settings.Replaced{}, refused},
 		"a resource with the name of such a file": {named, otherTopic, settings.Replaced{}, refused},
 		"no name with another topic":              {nameless, changed(nameless, elsewhere), settings.Replaced{}, refused},
@@ -53,6 +58,15 @@ func TestJudge(t *testing.T) {
 	} {
 		require.Equal(t, c.want, judge(c.found, c.own, c.replaces), name)
 	}
+}
+
+// A copy with the original's name would otherwise take shards before its cluster is judged.
+func TestOnlyTheRecordedResourceIsAdmittedBeforeItsClusterIsKnown(t *testing.T) {
+	t.Parallel()
+	require.NoError(t, new(Guard).judgeAll([]record{original}, original, false))
+	named := changed(original, func(r *record) { r.FleetUID = "" })
+	require.ErrorContains(t, new(Guard).judgeAll([]record{named}, named, false), "has not reported its cluster id")
+	require.NoError(t, new(Guard).judgeAll([]record{named}, named, true))
 }
 
 func TestPredecessorIsTheNewestRecordOfAFleetThatHasPublished(t *testing.T) {
