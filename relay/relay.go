@@ -165,9 +165,8 @@ func (r *Relay) openRegistry() (err error) {
 	r.registry, err = registry.New(registry.Config{
 		SchemaRegistry: *s.SchemaRegistry, Encoding: s.Encoding, Topic: s.Topic, MaxBackoff: s.Retry.MaxBackoff(),
 		Changed: func(p *problem.Problem) { r.observe(pipeline.RegistryChanged{Problem: p}) },
-		FoundUnpinned: func(subject string) {
-			r.log.Warn("encoded Avro is framed with the latest version of its subject, whichever version wrote it", "subject", subject,
-				"remedy", "pin the version that the application writes in schemaRegistry.versions")
+		WaitsForPin: func(subject, remedy string) {
+			r.log.Warn("binary Avro waits, because its subject has several versions", "subject", subject, "remedy", remedy)
 		},
 		UsedEarlierVersion: func() { r.observe(pipeline.EarlierVersionUsed{}) },
 		FirstUsedEarlierVersion: func(subject string, version int) {

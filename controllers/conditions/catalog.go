@@ -333,8 +333,7 @@ var Catalog = []Condition{
 			refusedCredentials(ReasonRegistryCredentialsRefused),
 			{
 				ReasonVersionNotPinned, "True",
-				"Warning: with `avroInput: Binary`, registering a new version " +
-					"would make consumers misread events that were written with the old one.",
+				"Warning: with `avroInput: Binary`, the events of `spec.topic` wait as soon as its subject has a second version.",
 				"[Pin the version](../guides/schema-registry.md#change-a-schema) that the application writes.",
 			},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},

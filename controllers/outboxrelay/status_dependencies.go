@@ -262,8 +262,8 @@ func (s *relayScope) setSchemaRegistryReachable(status *v1beta1.OutboxRelayStatu
 	}
 	reason, message := conditions.ReasonReachable, "the relays can read "+remedies.RegistryName(&s.relay.Spec)
 	if resources.LacksPin(&s.relay.Spec) {
-		reason, message = conditions.ReasonVersionNotPinned, "Avro payloads are labelled with the subject's latest schema version, "+
-			"even if they were written with an older one: pin the version that the application writes in spec.schemaRegistry.versions"
+		reason, message = conditions.ReasonVersionNotPinned, "binary Avro will wait as soon as its subject has a second version: "+
+			"pin the version that the application writes in spec.schemaRegistry.versions"
 	}
 	s.setHealth(status, v1beta1.ConditionSchemaRegistryReachable, registryHealth(s.observation), problem.Registry, reason, message)
 }

@@ -31,6 +31,9 @@ var adviceBySpec = map[problem.Dependency]map[problem.Code]func(spec *v1beta1.Ou
 		problem.CredentialsInvalid:   brokerCredentialsInvalid,
 		problem.AuthenticationFailed: brokerRefusesLogin,
 	},
+	problem.Registry: {
+		problem.SubjectUnavailable: missingPin,
+	},
 }
 
 func databaseCredentialsMissing(spec *v1beta1.OutboxRelaySpec, details []string) string {
@@ -230,4 +233,13 @@ func brokerRefusesLogin(spec *v1beta1.OutboxRelaySpec, details []string) string 
 			"and its permissions"
 	}
 	return brokerList(spec) + " refuses user or password: correct the objects that spec.kafka.authentication names"
+}
+
+func missingPin(_ *v1beta1.OutboxRelaySpec, details []string) string {
+	if !slices.Contains(details, problem.DetailUnpinned) {
+		return ""
+	}
+	return "some events wait, because their subject has several versions, and binary Avro does not say which one wrote it: " +
+		problem.PinAdvice("spec.schemaRegistry.versions", cmp.Or(problem.UnpinnedSubject(details), "SUBJECT")) +
+		"; the relays' logs name every such subject"
 }

@@ -198,9 +198,12 @@ func TestPinnedAndBinaryPayloadsGetNoEarlierVersion(t *testing.T) {
 	f.seedVersions(recordWith("a"), recordWith("a", "b"))
 	f.settings.SchemaRegistry.AvroInput = settings.AvroFromBinary
 	require.NoError(t, f.start())
+	requireWaits(t, f.publish(payload("\x02"))[0], false)
+	f.settings.SchemaRegistry.Versions = map[string]int{"orders-value": 2}
+	require.NoError(t, f.start())
 	f.requireFailed(payload("\x02"), "does not fit schema 2")
 
-	f.settings.SchemaRegistry.AvroInput, f.settings.SchemaRegistry.Versions = settings.AvroFromJSON, map[string]int{"orders-value": 2}
+	f.settings.SchemaRegistry.AvroInput = settings.AvroFromJSON
 	require.NoError(t, f.start())
 	f.requireFailed(payload(`{"a":1}`), "does not fit schema 2")
 }
@@ -218,15 +221,4 @@ func TestEventWaitsForAnEarlierVersionThatCannotBeRead(t *testing.T) {
 			require.Equal(t, problem.SubjectUnavailable, f.health)
 		}
 	}
-}
-
-func TestEncodedAvroWithoutAPinIsReportedOnce(t *testing.T) {
-	f := newFixture(t)
-	f.settings.SchemaRegistry.AvroInput, f.settings.SchemaRegistry.Versions = settings.AvroFromBinary, map[string]int{"orders-value": 1}
-	f.seedVersions(recordWith("a"))
-	f.seed("other-value", 1, 2, sr.TypeAvro, recordWith("b"))
-	require.NoError(t, f.start())
-	f.requireValue(event.Event{Topic: "other", Payload: []byte{2}}, prefix+"\x02\x02")
-	f.requireFailed(event.Event{Topic: "other", Payload: []byte{2, 2}}, "does not fit")
-	require.Equal(t, []string{"other-value"}, f.unpinned)
 }

@@ -38,6 +38,7 @@ type fixture struct {
 	// abortedPath is a part of the paths that get no response.
 	abortedPath string
 	health      problem.Code
+	details     []string
 	sent        []event.Event
 }
 
@@ -72,15 +73,15 @@ func (f *fixture) start() (err error) {
 	f.t.Helper()
 	f.registry, err = registry.New(registry.Config{
 		SchemaRegistry: *f.settings.SchemaRegistry, Encoding: f.settings.Encoding, Topic: f.settings.Topic,
-		FoundUnpinned:      func(subject string) { f.unpinned = append(f.unpinned, subject) },
+		WaitsForPin:        func(subject, _ string) { f.unpinned = append(f.unpinned, subject) },
 		UsedEarlierVersion: func() { f.earlierVersions++ },
 		FirstUsedEarlierVersion: func(subject string, version int) {
 			f.firstUses = append(f.firstUses, fmt.Sprint(subject, " ", version))
 		},
 		Changed: func(p *problem.Problem) {
-			f.health = problem.OK
+			f.health, f.details = problem.OK, nil
 			if p != nil {
-				f.health = p.Code
+				f.health, f.details = p.Code, p.Details
 			}
 		},
 	})

@@ -19,8 +19,8 @@ const (
 	// readTime is the period in which a batch may start requests for schemas. After it, events that
 	// need another request are retried later, so that the rest can be published.
 	readTime = 2 * time.Second
-	// During a registry outage, an event is retried after a quarter of its age, within these
-	// bounds.
+	// An event that waits for the registry or for a pin is retried after a quarter of its age, within
+	// these bounds.
 	minRetryAfter, maxRetryAfter = 2 * time.Second, 30 * time.Second
 )
 
@@ -80,7 +80,7 @@ func (f *framer) frame(ctx context.Context, e *event.Event, recordName string) *
 		// The payload has no schema id, and its content type says that it is a whole CloudEvent.
 		return f.leaveUnframed(ctx, e, recordName)
 	case !looksFramed:
-		return f.encode(ctx, e, recordName)
+		return f.waitForPinOr(ctx, e, recordName, f.encode(ctx, e, recordName))
 	case f.settings.SchemaRegistry.AvroInput == settings.AvroFromBinary:
 		return f.frameUnlessFramed(ctx, e, recordName, id)
 	}
@@ -107,19 +107,34 @@ func (f *framer) frameUnlessFramed(ctx context.Context, e *event.Event, recordNa
 	if ownID, _ := registry.FramedID(framed.Payload); refusal != nil || id <= ownID {
 		switch known := f.lookUpID(ctx, id); {
 		case known.failure == nil && known.schema.Frames(e.Payload) && refusal == nil:
-			return reject("the payload is valid both as framed and as unframed Avro; " +
-				"if the application frames it, remove schemaRegistry.avroInput")
+			return f.waitForPinOr(ctx, e, recordName, reject("the payload is valid both as framed and as unframed Avro; "+
+				"if the application frames it, remove schemaRegistry.avroInput"))
 		case known.failure == nil && known.schema.Frames(e.Payload):
 			return nil
 		case known.failure == nil:
 		case !isUnknownID(known.failure):
 			return wait(e, known.failure)
 		case refusal != nil:
-			return cmp.Or(f.waitIfHidden(ctx, e, recordName, known.failure), refusal)
+			refusal = cmp.Or(f.waitIfHidden(ctx, e, recordName, known.failure), refusal)
 		}
 	}
 	*e = framed
-	return refusal
+	return f.waitForPinOr(ctx, e, recordName, refusal)
+}
+
+// waitForPinOr returns a retry if the event's subject needs a pinned version, and otherwise the
+// outcome of encoding the event. That outcome says nothing without the pin, because the payload was
+// checked against a version that may not have written it.
+func (f *framer) waitForPinOr(ctx context.Context, e *event.Event, recordName string, outcome *event.Outcome) *event.Outcome {
+	if f.settings.SchemaRegistry.AvroInput != settings.AvroFromBinary {
+		return outcome
+	}
+	found, noSubject := f.lookUpSubject(ctx, e, recordName)
+	if noSubject != nil || found.schema == nil || !found.schema.NeedsPin {
+		return outcome
+	}
+	reason := f.registry.WaitForPin(found.key.Subject)
+	return &event.Outcome{Kind: event.RetriableError, Reason: reason, RetryAfter: retryAfter(e)}
 }
 
 func (f *framer) lookUpID(ctx context.Context, id int) *lookup {
@@ -288,7 +303,9 @@ func wait(e *event.Event, failure *registry.Failure) *event.Outcome {
 	outcome := &event.Outcome{Kind: event.RetriableError, Reason: failure.Err.Error()}
 	if failure.IsOutage {
 		outcome.Reason = "the event's schema cannot be read now: " + outcome.Reason
-		outcome.RetryAfter = min(max(e.Age/4, minRetryAfter), maxRetryAfter)
+		outcome.RetryAfter = retryAfter(e)
 	}
 	return outcome
 }
+
+func retryAfter(e *event.Event) time.Duration { return min(max(e.Age/4, minRetryAfter), maxRetryAfter) }

@@ -165,7 +165,7 @@ func TestJSONSchema(t *testing.T) {
 
 func TestBinaryAvroWithTwoReadingsIsRefused(t *testing.T) {
 	f := newFixture(t)
-	f.settings.SchemaRegistry.AvroInput = settings.AvroFromBinary
+	f.settings.SchemaRegistry.AvroInput, f.settings.SchemaRegistry.Versions = settings.AvroFromBinary, map[string]int{"orders-value": 2}
 	f.seed("orders-value", 1, 1, sr.TypeAvro, `"long"`)
 	f.seed("orders-value", 2, 2, sr.TypeAvro, `{"type":"fixed","name":"Six","size":6}`)
 	require.NoError(t, f.start())

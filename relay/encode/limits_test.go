@@ -32,6 +32,9 @@ func startWith(t *testing.T, kind sr.SchemaType, input settings.AvroInput, schem
 	t.Helper()
 	f := newFixture(t)
 	f.settings.SchemaRegistry.AvroInput = input
+	if input == settings.AvroFromBinary {
+		f.settings.SchemaRegistry.Versions = map[string]int{"orders-value": 2}
+	}
 	f.seed("orders-value", 1, 1, sr.TypeAvro, firstOrder)
 	f.seed("orders-value", 2, 2, kind, schema)
 	require.NoError(t, f.start())

@@ -449,9 +449,11 @@ var (
 		Dependency: Registry, Recovery: Outage,
 		Message: "some rows need a subject that is missing, forbidden or unusable: those events wait and others continue; " +
 			"you can find the subject in the relays' logs and in the last error of those rows",
-		Meaning: "Some rows need a subject that is missing, is forbidden or cannot be compiled. " +
+		Meaning: "Some rows need a subject that is missing, is forbidden or cannot be compiled, " +
+			"or are binary Avro for a subject with several versions and no pin. " +
 			"Other events are still published, unless ordering makes them wait.",
-		Action: "Find the subject in the relays' log, and register it or grant access to it. If it is a mistake, correct the rows.",
+		Action: "Find the subject in the relays' log, and register it, grant access to it or pin its version. " +
+			"If it is a mistake, correct the rows.",
 	})
 )
 

@@ -67,6 +67,9 @@ const (
 	DetailDiskFull = "diskFull"
 	// DetailOpenTransaction marks a PoolingMismatch whose session was left in a transaction.
 	DetailOpenTransaction = "openTransaction"
+	// DetailUnpinned marks a SubjectUnavailable whose events are binary Avro, and wait for a pinned
+	// version.
+	DetailUnpinned = "unpinned"
 )
 
 // The values of Problem.Details that name the step at which a connection to the database has
@@ -136,6 +139,47 @@ func MovedTo(details []string) string {
 		names = append(names, strings.TrimPrefix(details[at], prefix))
 	}
 	return " to " + strconv.Quote(strings.Join(names, "."))
+}
+
+// A detail is an identifier of at most 63 characters, so a subject's name is escaped and split into
+// numbered parts. Four of them keep the report small.
+const subjectPartBytes, maxSubjectParts = 54, 4
+
+var (
+	escapeSubject   = strings.NewReplacer("_", "_u", "-", "_h", ".", "_p", "$", "_d")
+	unescapeSubject = strings.NewReplacer("_u", "_", "_h", "-", "_p", ".", "_d", "$")
+)
+
+func subjectPrefix(part int) string { return fmt.Sprint("subject", part, "_") }
+
+// UnpinnedDetails returns the details of a SubjectUnavailable whose subject needs a pinned version.
+// It leaves out a name that is too long.
+func UnpinnedDetails(subject string) []string {
+	details, escaped := []string{DetailUnpinned}, []byte(escapeSubject.Replace(subject))
+	if len(escaped) > subjectPartBytes*maxSubjectParts {
+		return details
+	}
+	for i, part := range slices.Collect(slices.Chunk(escaped, subjectPartBytes)) {
+		details = append(details, subjectPrefix(i)+string(part))
+	}
+	return details
+}
+
+// UnpinnedSubject returns the subject that those details name, or "".
+func UnpinnedSubject(details []string) string {
+	var parts []string
+	for i := range maxSubjectParts {
+		prefix := subjectPrefix(i)
+		if at := slices.IndexFunc(details, func(detail string) bool { return strings.HasPrefix(detail, prefix) }); at >= 0 {
+			parts = append(parts, strings.TrimPrefix(details[at], prefix))
+		}
+	}
+	return unescapeSubject.Replace(strings.Join(parts, ""))
+}
+
+// PinAdvice names the pin to write at path. It suggests no number, because only the user knows it.
+func PinAdvice(path, subject string) string {
+	return fmt.Sprintf("add {%s: N} to %s, where N is the version that the application writes", subject, path)
 }
 
 // MaxSessions bounds the database sessions that one list of details names.

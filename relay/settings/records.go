@@ -91,8 +91,8 @@ func (r SchemaRegistry) RequiredSubjects(fleetTopic string, encoding Encoding) [
 }
 
 // LacksPin reports whether payloads are binary Avro and a schema version is not pinned: either none
-// at all, or not that of a required subject. Such payloads get the id of the latest schema version,
-// even if they were written with another.
+// at all, or not that of a required subject. Such payloads wait as soon as their subject has a
+// second version.
 func (r SchemaRegistry) LacksPin(fleetTopic string) bool {
 	if r.AvroInput != AvroFromBinary {
 		return false

@@ -92,6 +92,38 @@ func valuesOf(records []*kgo.Record) (values []string) {
 	return values
 }
 
+func TestBinaryAvroWaitsForItsPinWhileOtherSubjectsGoOn(t *testing.T) {
+	t.Parallel()
+	inEachMode(t, allModes, func(t *testing.T, f *fleet) {
+		fake, _ := f.useRegistry()
+		config := f.Settings.SchemaRegistry
+		config.SubjectStrategy, config.RecordNameFrom = settings.SubjectByRecord, &settings.ValueSource{Column: "key"}
+		config.AvroInput, config.Versions = settings.AvroFromBinary, map[string]int{"pinned": 1}
+		fake.SeedSchema("pinned", 1, 1, sr.Schema{Schema: `"string"`})
+		fake.SeedSchema("shop.Refund", 1, 2, sr.Schema{Schema: `"int"`})
+		f.exec("ALTER TABLE outbox ALTER payload TYPE bytea USING NULL")
+		r := f.start()
+		f.exec(`INSERT INTO outbox (key, payload) VALUES ('shop.Refund', '\x02')`)
+		f.awaitCount(0, "sent_at IS NULL")
+
+		// A payload of the second version makes the relay read the subject at once.
+		fake.SeedSchema("shop.Refund", 2, 3, sr.Schema{Schema: `"bytes"`})
+		f.exec(`INSERT INTO outbox (key, payload) VALUES ('shop.Refund', '\x0261')`)
+		r.awaitRegistry(problem.SubjectUnavailable)
+		require.Equal(t, "shop.Refund", problem.UnpinnedSubject(r.report().SchemaRegistry.Details))
+		r.awaitLog("add {shop.Refund: N} to schemaRegistry.versions")
+		f.exec(`INSERT INTO outbox (key, payload) VALUES ('pinned', '\x0262')`)
+		f.awaitCount(2, "sent_at IS NOT NULL")
+		f.awaitCount(1, "sent_at IS NULL AND coalesce(attempts, 0) = 0 AND last_error LIKE '%several versions%'")
+
+		require.NoError(t, r.Signal(syscall.SIGTERM))
+		require.Zero(t, r.awaitExit())
+		config.Versions["shop.Refund"] = 2
+		f.start().awaitRegistry(problem.OK)
+		require.Equal(t, []string{"000000000202", "00000000030261"}, valuesOf(f.records(3)["shop.Refund"]))
+	})
+}
+
 func TestRegistryOutageUsesNoAttemptAndAMisfitFailsAlone(t *testing.T) {
 	t.Parallel()
 	inEachMode(t, sampleOf(allModes, "exactly once"), func(t *testing.T, f *fleet) {

@@ -14,4 +14,6 @@
 //  4. No error quotes a response or a payload.
 //  5. Relays never encode with a schema version that has rules for serializers, such as encryption.
 //     They use a version older than that one only if the settings pin it (rules.go).
+//  6. Binary Avro is framed only with a pinned version, or with the only one that its subject had
+//     when it was last read. Otherwise the event waits without using up an attempt (pins.go).
 package registry

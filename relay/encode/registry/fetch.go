@@ -112,6 +112,12 @@ func (r *Registry) fetch(ctx context.Context, key Key) (*Schema, error) {
 	// Payloads may fall back to an earlier version, unless the schema has migration rules or the
 	// payloads are binary Avro.
 	schema.AllowsEarlier = hasEarlier && !found.Rules.has(migrationRules) && r.config.AvroInput != settings.AvroFromBinary
+	if hasEarlier && schema.binaryAvro != nil {
+		schema.NeedsPin, err = r.hasOtherVersions(ctx, key, found.Version)
+		if err != nil {
+			return nil, err
+		}
+	}
 	return &schema, nil
 }
 

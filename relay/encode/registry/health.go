@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -65,6 +66,7 @@ func (r *Registry) Refresh(ctx context.Context) {
 	r.mu.Lock()
 	unusedFor := r.config.MaxBackoff + retryMargin
 	r.forgetFailures(unusedFor)
+	maps.DeleteFunc(r.unpinned, func(_ string, waitedAt time.Time) bool { return time.Since(waitedAt) >= unusedFor })
 	keys := slices.SortedFunc(maps.Keys(r.entries), func(a, b Key) int { return r.entries[a].readAt.Compare(r.entries[b].readAt) })
 	keys = slices.DeleteFunc(keys, func(key Key) bool { return r.entries[key].isUnusedFailure(unusedFor) })
 	r.mu.Unlock()
@@ -136,7 +138,7 @@ func (r *Registry) problemOfFleet() *problem.Problem {
 }
 
 func (r *Registry) reportHealth() {
-	if p := r.problemOfFleet(); p != nil {
+	if p := cmp.Or(r.problemOfFleet(), r.missingPin()); p != nil {
 		r.report(p)
 		return
 	}
@@ -149,10 +151,11 @@ func (r *Registry) reportHealth() {
 	r.report(nil)
 }
 
-// reportWaitingEvents reports that events wait for a schema, unless the whole fleet has a problem.
-// Unlike reportHealth it does not scan all entries, because each refused batch calls it.
+// reportWaitingEvents reports that events wait for a schema, unless the whole fleet has a problem
+// or a pin is missing. Unlike reportHealth it does not scan all entries, because each refused batch
+// calls it.
 func (r *Registry) reportWaitingEvents(cause *problem.Problem) {
-	if p := r.problemOfFleet(); p != nil {
+	if p := cmp.Or(r.problemOfFleet(), r.missingPin()); p != nil {
 		r.report(p)
 	} else {
 		r.report(subjectUnavailable(cause))

@@ -41,9 +41,9 @@ type Config struct {
 	// FirstUsedEarlierVersion is called the first time that an earlier version of a subject is used.
 	// It may be nil.
 	FirstUsedEarlierVersion func(subject string, version int)
-	// FoundUnpinned is called once for each subject that frames binary Avro without a pinned version.
-	// It may be nil, and must not call the Registry.
-	FoundUnpinned func(subject string)
+	// WaitsForPin is called with the remedy when the events of a subject begin to wait for a pinned
+	// version. It may be nil, and must not call the Registry.
+	WaitsForPin func(subject, remedy string)
 	// ReloadFailed is called with the error when changed credential files are rejected.
 	ReloadFailed func(error)
 }
@@ -73,6 +73,8 @@ type Registry struct {
 	entries map[Key]*entry
 	// compilations caches the compiled schemas by id.
 	compilations map[int]*compilation
+	// unpinned has the subjects whose events wait for a pinned version, and when one last did.
+	unpinned map[string]time.Time
 	// outage is the problem of the registry as a whole.
 	outage *problem.Problem
 	// hasWorked is set once a Check has found no problem.
@@ -114,6 +116,7 @@ func New(c Config) (*Registry, error) {
 		required:     c.RequiredSubjects(c.Topic, c.Encoding),
 		entries:      map[Key]*entry{},
 		compilations: map[int]*compilation{},
+		unpinned:     map[string]time.Time{},
 	}, nil
 }
 
@@ -258,19 +261,8 @@ func (r *Registry) store(key Key, began time.Time, schema *Schema, err error) {
 	}
 	if e := r.entries[key]; began.After(e.readAt) {
 		e.readAt, e.problem, e.failedAt = began, r.explain(key, err), time.Now()
-		// A subject that needs a pinned version and has none is reported once, when it is first
-		// found.
-		if !e.wasFound && r.lacksPin(key, schema) && r.config.FoundUnpinned != nil {
-			r.config.FoundUnpinned(key.Subject)
-		}
 		if e.problem == nil || isFinal(e.problem) {
 			e.schema, e.wasFound = schema, e.wasFound || schema != nil
 		}
 	}
-}
-
-func (r *Registry) lacksPin(key Key, schema *Schema) bool {
-	followsLatest := key.Subject != "" && r.versionOf(key) == latest
-	// Binary Avro does not say which version wrote it, so its subject needs a pinned version.
-	return followsLatest && schema != nil && schema.binaryAvro != nil
 }

@@ -20,6 +20,9 @@ type Schema struct {
 	// AllowsEarlier is set on a subject's latest version if a payload that does not fit it may be
 	// tried with earlier ones.
 	AllowsEarlier bool
+	// NeedsPin is set if the schema must not frame a payload, because another version may have
+	// written it (pins.go).
+	NeedsPin bool
 
 	version int
 	// versions lists the subject's version numbers. In the result for Key.ListsVersions, it is the
