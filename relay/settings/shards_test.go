@@ -50,9 +50,9 @@ func TestRetentionDefaultsByShard(t *testing.T) {
 	for file, want := range map[string]Retention{
 		minimalRows: {Policy: RetentionKeep},
 		minimalRows + "retention: {policy: Delete}": {Policy: RetentionDelete, SentSeconds: 604800},
-		minimalQueue: {Policy: RetentionDelete},
+		minimalQueue: {Policy: RetentionDelete, deletesByDefault: true},
 		minimalQueue + "retention: {policy: Delete}":  {Policy: RetentionDelete},
-		minimalQueue + "retention: {sentSeconds: 60}": {Policy: RetentionDelete, SentSeconds: 60},
+		minimalQueue + "retention: {sentSeconds: 60}": {Policy: RetentionDelete, SentSeconds: 60, deletesByDefault: true},
 		minimalQueue + "retention: {policy: Keep}":    {Policy: RetentionKeep},
 	} {
 		require.Equal(t, want, parsed(t, file).Retention, file)
