@@ -110,7 +110,7 @@ func (f *provisionFlags) provision(ctx context.Context, s settings.Settings, log
 		return nil
 	}
 	failure := relay.ProvisionTopic(ctx, s, f.topic, &f.created)
-	relay.LogNewTopic(log, s.Topic, f.topic, f.created)
+	relay.LogTopic(log, s.Topic, f.topic, f.created)
 	return failure
 }
 

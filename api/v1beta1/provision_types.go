@@ -47,7 +47,8 @@ type ProvisionTopic struct {
 
 	// replicationFactor is the number of replicas of a new topic. With three or more, the topic
 	// gets a min.insync.replicas of at least 2. A higher default of the brokers wins over our
-	// default if the login has DescribeConfigs. Default: 3, or one on each broker if there are fewer.
+	// default if the login has DescribeConfigs. Set it to 1 to accept an existing topic with a
+	// single replica. Default: 3, or one on each broker if there are fewer.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
 	// +optional

@@ -199,7 +199,8 @@ var Catalog = []Condition{
 			},
 			{
 				ReasonProvisionFailed, "False",
-				"The database or the broker rejected a change.",
+				"The database or the broker rejected a change, " +
+					"or the topic already exists with [a single replica](../guides/provision.md#a-topic-that-already-exists).",
 				"Follow the advice in the message, and read the Job's log.",
 			},
 			{

@@ -86,14 +86,18 @@ func (r *reconciler) recordCreated(s *relayScope, job types.UID, created report.
 	if len(created.Publications) > 0 {
 		record(corev1.EventTypeWarning, "SubscribersNeedDDL", describePublications(created.Publications))
 	}
-	switch size := fmt.Sprintf(" (partitions: %d, replicas: %d)", created.Partitions, created.Replicas); {
-	case !created.Topic:
-	case created.Replicas == 0:
+	if created.Topic && created.Replicas > 0 {
+		topic += fmt.Sprintf(" (partitions: %d, replicas: %d)", created.Partitions, created.Replicas)
+	}
+	wanted := valueOf(s.relay.Spec.Provision.Topic)
+	warnings := strings.Join(created.TopicWarnings(int(wanted.Partitions), int(wanted.ReplicationFactor)), "; ")
+	switch {
+	case created.Topic && warnings == "":
 		record(corev1.EventTypeNormal, "TopicCreated", "created "+topic)
-	case created.Replicas == 1 && valueOf(s.relay.Spec.Provision.Topic).ReplicationFactor == 0:
-		record(corev1.EventTypeWarning, "TopicCreated", "created "+topic+size+"; "+report.SingleReplicaWarning)
-	default:
-		record(corev1.EventTypeNormal, "TopicCreated", "created "+topic+size)
+	case created.Topic:
+		record(corev1.EventTypeWarning, "TopicCreated", "created "+topic+"; "+warnings)
+	case warnings != "":
+		record(corev1.EventTypeWarning, "TopicExists", topic+" already exists; "+warnings)
 	}
 }
 

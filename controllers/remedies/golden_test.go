@@ -141,6 +141,7 @@ func describeNotPublishing(t *transcript, codes []problem.Code) {
 func describeProvisioning(t *transcript, codes []problem.Code) {
 	for _, step := range []report.ProvisionStep{
 		"", report.StepDatabase, report.StepOwner, report.StepSameDatabase, report.StepTable, report.StepBroker, report.StepTopic,
+		report.StepReplicas,
 	} {
 		t.section("provisioning, step %q", step)
 		for _, s := range sampleSpecs()[:2] {

@@ -39,6 +39,8 @@ func Provision(spec *v1beta1.OutboxRelaySpec, f report.ProvisionFailure) Remedy 
 	case f.Step == report.StepSameDatabase:
 		return failed(problem.NeedsUser,
 			"spec.provision.table.ownerURIFrom and spec.database point to different databases: correct one of them")
+	case f.Step == report.StepReplicas:
+		return failed(problem.NeedsUser, report.SingleReplicaRefusal(TopicName(spec), report.AcceptInSpec))
 	case f.Code == problem.DestinationProtected && f.Refusing != nil:
 		return Remedy{string(f.Code), problem.NeedsUser, Refusal(spec, f.Refusal)}
 	case f.Code == problem.DestinationProtected:

@@ -68,6 +68,16 @@ func HasRows(ctx context.Context, db *postgres.DB, table Table) (has bool, err e
 	return has, nil
 }
 
+// IsUnused reports whether the table's sequences show that it has never had a row. It is false for
+// a table without a sequence that the role may read.
+func IsUnused(ctx context.Context, db *postgres.DB, table Table) (isUnused bool, err error) {
+	args := pgx.StrictNamedArgs{"table": table.SQL()}
+	if err := db.Pool().QueryRow(ctx, templates.Render("create_is_unused", nil), args).Scan(&isUnused); err != nil {
+		return false, db.HandleError(err)
+	}
+	return isUnused, nil
+}
+
 // RecentTopics returns some of the topics that the newest rows name. Empty stands for the fleet's
 // topic.
 func RecentTopics(ctx context.Context, db *postgres.DB, table Table, m Mapping) ([]string, error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/kafka"
 )
@@ -31,6 +32,9 @@ type topicRules struct {
 	isHidden bool
 	// forbids is the policy. It sees an inSync of 0 if the request does not have the setting.
 	forbids func(replication) bool
+	// hasLaxDryRuns applies the number of brokers and the policy only to real requests, and wantsOdd
+	// refuses an even number of replicas in all. Together they imitate Redpanda.
+	hasLaxDryRuns, wantsOdd bool
 }
 
 // enforce returns a channel with the topic of each request that is no dry run. It includes refused
@@ -51,11 +55,12 @@ func (rules topicRules) enforce(cluster *kfake.Cluster, brokers int) <-chan repl
 		}
 		result := kmsg.NewCreateTopicsResponseTopic()
 		result.Topic = topic.Topic
+		isChecked := !request.ValidateOnly || !rules.hasLaxDryRuns
 		switch {
-		case asked.replicas > brokers:
+		case isChecked && asked.replicas > brokers, rules.wantsOdd && asked.replicas%2 == 0:
 			result.ErrorCode = kerr.InvalidReplicationFactor.Code
-		case rules.forbids != nil && rules.forbids(asked):
-			result.ErrorCode = kerr.PolicyViolation.Code
+		case isChecked && rules.forbids != nil && rules.forbids(asked):
+			result.ErrorCode, result.ErrorMessage = kerr.PolicyViolation.Code, new(fmt.Sprintf("the policy forbids %v", asked))
 		case !request.ValidateOnly:
 			return nil, nil, false
 		case !rules.isHidden:
@@ -93,6 +98,7 @@ func TestReplicasOfANewTopic(t *testing.T) {
 		"the user's one":         {brokers: 3, asked: 1, rules: topicRules{defaults: replication{3, 2}, isHidden: true}, want: replication{1, 1}},
 		"no settings allowed":    {brokers: 3, rules: topicRules{forbids: anySetting}, want: replication{3, 1}},
 		"only one allowed":       {brokers: 3, rules: topicRules{forbids: allBut(1)}, want: replication{1, 1}},
+		"at most two allowed":    {brokers: 3, rules: topicRules{forbids: func(r replication) bool { return r.replicas > 2 }}, want: replication{2, 1}},
 		"the default is refused": {brokers: 3, rules: topicRules{forbids: allBut(3)}, want: replication{3, 2}},
 		"only the hidden default allowed": {
 			brokers: 5, rules: topicRules{defaults: replication{4, 2}, isHidden: true, forbids: allBut(4)}, want: replication{4, 2},
@@ -107,18 +113,64 @@ func TestReplicasOfANewTopic(t *testing.T) {
 			t.Parallel()
 			cluster := newCluster(t, kfake.NumBrokers(test.brokers))
 			created := test.rules.enforce(cluster, test.brokers)
-			isNew, err := newProducer(t, cluster.ListenAddrs(), to("new")).EnsureTopic(t.Context(), publish.NewTopic{ReplicationFactor: test.asked})
+			creation, err := newProducer(t, cluster.ListenAddrs(), to("new")).EnsureTopic(t.Context(), publish.NewTopic{ReplicationFactor: test.asked})
 			require.ErrorIs(t, err, test.refusal)
 			if test.refusal != nil {
 				require.True(t, publish.IsCreationRefused(err))
 				require.Empty(t, created)
 				return
 			}
-			require.True(t, isNew)
+			require.True(t, creation.IsNew)
 			require.Len(t, created, 1)
 			require.Equal(t, test.want, <-created)
 		})
 	}
+}
+
+func TestRealRequestRefusesWhatTheDryRunHasAccepted(t *testing.T) {
+	t.Parallel()
+	redpanda := topicRules{hasLaxDryRuns: true, wantsOdd: true}
+	for name, test := range map[string]struct {
+		brokers int
+		asked   int16
+		rules   topicRules
+		// requests are the real ones, in order.
+		requests []replication
+		refusal  error
+	}{
+		"one Redpanda broker":  {brokers: 1, rules: redpanda, requests: []replication{{3, 2}, {1, 1}}},
+		"two Redpanda brokers": {brokers: 2, rules: redpanda, requests: []replication{{3, 2}, {1, 1}}},
+		"two replicas fit":     {brokers: 2, rules: topicRules{hasLaxDryRuns: true}, requests: []replication{{3, 2}, {2, 1}}},
+		"no settings allowed": {
+			brokers: 3, rules: topicRules{hasLaxDryRuns: true, forbids: func(r replication) bool { return r.inSync > 0 }},
+			requests: []replication{{3, 2}, {3, 1}},
+		},
+		"the user's choice stays": {
+			brokers: 1, asked: 3, rules: redpanda, requests: []replication{{3, 2}}, refusal: sarama.ErrInvalidReplicationFactor,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cluster := newCluster(t, kfake.NumBrokers(test.brokers))
+			requests := test.rules.enforce(cluster, test.brokers)
+			creation, err := newProducer(t, cluster.ListenAddrs(), to("new")).EnsureTopic(t.Context(), publish.NewTopic{ReplicationFactor: test.asked})
+			require.ErrorIs(t, err, test.refusal)
+			require.Equal(t, test.refusal == nil, creation.IsNew)
+			require.Len(t, requests, len(test.requests))
+			for _, want := range test.requests {
+				require.Equal(t, want, <-requests)
+			}
+		})
+	}
+}
+
+func TestRefusalOfEveryAttemptShowsTheFirstAnswerToo(t *testing.T) {
+	t.Parallel()
+	cluster := newCluster(t, kfake.NumBrokers(3))
+	topicRules{forbids: func(replication) bool { return true }}.enforce(cluster, 3)
+	_, err := newProducer(t, cluster.ListenAddrs(), to("new")).EnsureTopic(t.Context(), publish.NewTopic{})
+	require.True(t, publish.IsCreationRefused(err))
+	require.Regexp(t, `forbids \{1 0\}.*first attempt, with replication factor 3 and min.insync.replicas=2, .*forbids \{3 2\}`, err.Error())
 }
 
 func TestNewTopicOnRealKafka(t *testing.T) {
@@ -136,7 +188,8 @@ func TestNewTopicOnRealKafka(t *testing.T) {
 			defer client.Close()
 			require.Len(c, client.Brokers(), 2)
 		}, time.Minute, 200*time.Millisecond)
-		requireNewTopic(t, cluster, "degraded", 0, replication{3, 2})
+		layout := requireNewTopic(t, cluster, "degraded", 0, replication{3, 2})
+		require.Equal(t, wire.Layout{Partitions: 3, Replicas: 3, InSync: 2, Brokers: 2}, layout)
 	})
 	for _, brokers := range effort.Pick(nil, []int{1, 2}) {
 		t.Run(fmt.Sprint("cluster of ", brokers), func(t *testing.T) {
@@ -161,7 +214,7 @@ func startWithACLs(t *testing.T, brokers int, inSync string) *kafka.Cluster {
 }
 
 // requireNewTopic creates a topic with the three rights from the manual, and publishes to it.
-func requireNewTopic(t *testing.T, c *kafka.Cluster, topic string, asked int16, want replication, moreRights ...string) {
+func requireNewTopic(t *testing.T, c *kafka.Cluster, topic string, asked int16, want replication, moreRights ...string) wire.Layout {
 	t.Helper()
 	p := newProducer(t, c.ListenerAddresses("LOGIN"), to(topic), func(c *publish.Config) { c.Authentication = plain(t, password) })
 	// The controller and the brokers learn of the rights one after the other.
@@ -170,15 +223,23 @@ func requireNewTopic(t *testing.T, c *kafka.Cluster, topic string, asked int16, 
 		_, err := p.EnsureTopic(t.Context(), publish.NewTopic{Partitions: 3, ReplicationFactor: asked})
 		require.NoError(collect, err)
 	}, time.Minute, 200*time.Millisecond)
+	require.EventuallyWithT(t, func(collect *assert.CollectT) {
+		isUnused, err := p.IsTopicUnused(t.Context())
+		require.NoError(collect, err)
+		require.True(collect, isUnused)
+	}, time.Minute, 200*time.Millisecond)
 	requirePublished(t, p, numbered(10))
-
-	isNew, err := p.EnsureTopic(t.Context(), publish.NewTopic{ReplicationFactor: 2})
+	isUnused, err := p.IsTopicUnused(t.Context())
 	require.NoError(t, err)
-	require.False(t, isNew)
+	require.False(t, isUnused)
 
-	var got replication
-	_, got.replicas, err = p.TopicSize(t.Context())
+	creation, err := p.EnsureTopic(t.Context(), publish.NewTopic{ReplicationFactor: 2})
 	require.NoError(t, err)
+	require.False(t, creation.IsNew)
+
+	layout, err := p.TopicLayout(t.Context())
+	require.NoError(t, err)
+	got := replication{replicas: layout.Replicas}
 	client, err := sarama.NewClusterAdmin(c.Addresses()[:1], c.Admin().Config())
 	require.NoError(t, err)
 	defer client.Close()
@@ -188,4 +249,5 @@ func requireNewTopic(t *testing.T, c *kafka.Cluster, topic string, asked int16, 
 	require.NotEmpty(t, results[0].Configs, results[0].ErrorMsg)
 	got.inSync, _ = strconv.Atoi(results[0].Configs[0].Value)
 	require.Equal(t, want, got, topic)
+	return layout
 }

@@ -8,10 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/IBM/sarama"
-
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
@@ -227,16 +224,6 @@ func (p *Producer) ConfirmCluster(ctx context.Context, id string) error {
 	return p.connector.ConfirmCluster(ctx, id)
 }
 
-// TopicSize returns the number of partitions and of replicas of the fleet's topic. The error is a
-// *Problem.
-func (p *Producer) TopicSize(ctx context.Context) (partitions, replicas int, err error) {
-	err = p.withClient(ctx, "describe the topic", p.timeout(), func(ctx context.Context, c *wire.Client) (err error) {
-		partitions, replicas, err = c.TopicSize(ctx, p.config.Topic)
-		return err
-	})
-	return partitions, replicas, err
-}
-
 func (p *Producer) timeout() time.Duration {
 	return p.config.RequestTimeout + wire.ResponseMargin + p.ExtraConnectTime()
 }
@@ -261,45 +248,6 @@ func (p *Producer) withClient(ctx context.Context, task string, limit time.Durat
 		return wire.ProblemOf(task, err)
 	}
 	return nil
-}
-
-// createTimeout covers the creation of a topic and the election of its leaders.
-const createTimeout = 10 * time.Second
-
-// NewTopic describes a topic that is created. wire.Client.CreateTopic says what a zero means.
-type NewTopic struct {
-	Partitions        int32
-	ReplicationFactor int16
-}
-
-// IsCreationRefused is true for an error of EnsureTopic that is the broker's answer to the request
-// to create the topic.
-func IsCreationRefused(err error) bool {
-	return errors.As(err, new(*sarama.TopicError))
-}
-
-// EnsureTopic creates the fleet's topic if it is missing, and waits some seconds for its leaders.
-// An existing topic needs no permission to create one. The error is a *Problem or a cancellation.
-func (p *Producer) EnsureTopic(ctx context.Context, topic NewTopic) (created bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, createTimeout+p.ExtraConnectTime())
-	defer cancel()
-	err = p.Probe(ctx)
-	if found, ok := errors.AsType[*problem.Problem](err); !ok || found.Code != problem.TopicMissing {
-		return false, err
-	}
-	task := fmt.Sprintf("create topic %q", p.config.Topic)
-	err = p.withClient(ctx, task, createTimeout, func(ctx context.Context, c *wire.Client) (err error) {
-		created, err = c.CreateTopic(ctx, p.config.Topic, topic.Partitions, topic.ReplicationFactor)
-		return err
-	})
-	if err != nil {
-		return false, err
-	}
-	for failed := 1; ; failed++ {
-		if p.Probe(ctx) == nil || job.SleepExactly(ctx, backoff(failed)) != nil {
-			return created, nil // The topic exists; a slow election is left to the circuit breaker.
-		}
-	}
 }
 
 // acquire takes the lock and returns a function that releases it. The context ends at the deadline

@@ -35,17 +35,49 @@ type Created struct {
 	// trigger or the relayfleet_* tables.
 	Additions bool `json:"additions,omitempty"`
 	Topic     bool `json:"topic,omitempty"`
-	// Partitions and Replicas are those of the new topic, or 0 if they are unknown.
+	// Partitions and Replicas are those of the new topic, or 0 if they are unknown. For a topic that
+	// existed, each is only set if it deserves a warning.
 	Partitions int `json:"partitions,omitempty"`
 	Replicas   int `json:"replicas,omitempty"`
+	// TooFewInSync says that a partition of the new topic has fewer replicas in sync than its
+	// min.insync.replicas.
+	TooFewInSync bool `json:"tooFewInSync,omitempty"`
 	// Publications lists up to MaxPublications logical replication publications that include the
 	// new tables or columns.
 	Publications []Publication `json:"publications,omitempty"`
 }
 
-// SingleReplicaWarning is for a new topic with one replica that the user has not asked for.
-const SingleReplicaWarning = "losing a broker would lose events, because the topic has a single replica: " +
-	"for production, give it three replicas and min.insync.replicas=2"
+// TopicWarnings returns the warnings about the topic, for the log and for Kubernetes events. The
+// arguments are what the user has asked for, or zero.
+func (c Created) TopicWarnings(partitions, replicas int) (warnings []string) {
+	if c.TooFewInSync {
+		warnings = append(warnings, "the topic has too few replicas in sync to take a record, so events will wait: "+
+			"start the brokers that are down; brokers that are gone but still registered get replicas too, "+
+			"so unregister those, and recreate the topic")
+	}
+	if c.Replicas == 1 && replicas != 1 {
+		warnings = append(warnings, "losing a broker would lose events, because the topic has a single replica: "+
+			"for production, give it three replicas and min.insync.replicas=2")
+	}
+	if c.Partitions > 0 && c.Partitions < partitions {
+		warnings = append(warnings, fmt.Sprintf("the topic has only %d of the %d partitions that were asked for: "+
+			"add the others with kafka-topics.sh --alter, best before the first event, because that moves keys between partitions",
+			c.Partitions, partitions))
+	}
+	return warnings
+}
+
+// SingleReplicaRefusal explains StepReplicas. topic names the topic, and accept says how to keep it
+// as it is.
+func SingleReplicaRefusal(topic, accept string) string {
+	return topic + " already exists with a single replica, so losing a broker would lose events; " +
+		"a consumer can create such a topic by subscribing first. It has no records yet: " +
+		"stop its consumers and delete it, so that the next attempt creates it with three replicas; " +
+		"or add replicas with kafka-reassign-partitions.sh, and set min.insync.replicas=2; or accept the risk: " + accept
+}
+
+// AcceptInSpec is how a fleet with spec.provision accepts a single replica.
+const AcceptInSpec = "set replicationFactor: 1 in spec.provision.topic"
 
 // MaxPublications limits Created.Publications, so that a result fits into the 4,096 bytes of a
 // termination message.
@@ -88,4 +120,6 @@ const (
 	StepBroker ProvisionStep = "Broker"
 	// StepTopic asks the broker to create it.
 	StepTopic ProvisionStep = "Topic"
+	// StepReplicas checks that an existing topic has more than one replica. Its failure has no code.
+	StepReplicas ProvisionStep = "Replicas"
 )

@@ -281,6 +281,9 @@ type Limits struct {
 	// Table and Topic are nil if the fleet may create its table, or its topic. Topic is a
 	// *RefusedError if the table is another fleet's, and every other limit is an *UnnamedError.
 	Table, Topic error
+	// HasPublished says that a record shows published events. False proves nothing, because the fleet
+	// may have published without protection.
+	HasPublished bool
 }
 
 // UnnamedError says that the fleet would create a new table or topic in place of the one that it
@@ -311,6 +314,7 @@ func (g *Guard) CreationLimits(ctx context.Context) (limits Limits, err error) {
 	if !hasPublished {
 		return limits, nil
 	}
+	limits.HasPublished = true
 	named, table := g.options.Replaces, previous.OutboxSchema+"."+previous.OutboxTable
 	if previous.outbox() != g.own.outbox() && named.Table != table && "public."+named.Table != table {
 		limits.Table = &UnnamedError{"table", table, g.own.OutboxSchema + "." + g.own.OutboxTable}

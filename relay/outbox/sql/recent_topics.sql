@@ -1,5 +1,5 @@
 -- The values from which the newest rows make their topics. It runs only while every topic that the
--- relay knows is failing.
+-- relay knows is failing, or if --create or provision finds an unused topic with a single replica.
 /* relayfleet:recent_topics */
 SELECT DISTINCT r.parts FROM (
     SELECT ARRAY[

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 
 	"github.com/IBM/sarama"
@@ -25,57 +26,104 @@ type replication struct {
 	replicas, inSync int16
 }
 
-// CreateTopic asks the controller for a topic. Zero partitions leave the choice to the brokers, and
-// zero replicas ask for a topic that survives the loss of a broker. An existing topic is no error.
-func (c *Client) CreateTopic(ctx context.Context, name string, partitions int32, replicas int16) (created bool, err error) {
-	chosen, err := c.chooseReplication(ctx, name, partitions, replicas)
-	if err == nil {
-		_, err = c.requestTopic(ctx, name, partitions, chosen, false)
+func (r replication) String() string {
+	if r.inSync == 0 {
+		return fmt.Sprint("replication factor ", r.replicas)
 	}
-	if errors.Is(err, sarama.ErrTopicAlreadyExists) { // Another relay was faster.
-		return false, nil
-	}
-	return err == nil, err
+	return fmt.Sprintf("replication factor %d and %s=%d", r.replicas, inSyncSetting, r.inSync)
 }
 
-// chooseReplication finds the safest replication that the brokers accept. It only makes dry runs,
-// because Kafka 3.3 keeps the settings of a refused request for the next topic of that name.
-func (c *Client) chooseReplication(ctx context.Context, name string, partitions int32, replicas int16) (replication, error) {
+// Creation is the result of CreateTopic.
+type Creation struct {
+	// IsNew is false if the topic existed.
+	IsNew bool
+	// MinInSync is the min.insync.replicas of a new topic, or zero if the brokers hide it.
+	MinInSync int
+}
+
+// CreateTopic asks the controller for a topic. Zero partitions leave the choice to the brokers, and
+// zero replicas ask for a topic that survives the loss of a broker. An existing topic is no error.
+func (c *Client) CreateTopic(ctx context.Context, name string, partitions int32, replicas int16) (Creation, error) {
+	creator := topicCreator{client: c, name: name, partitions: partitions}
+	minInSync, err := creator.createSafest(ctx, replicas)
+	switch {
+	case err == nil:
+		return Creation{IsNew: true, MinInSync: int(minInSync)}, nil
+	case errors.Is(err, sarama.ErrTopicAlreadyExists): // Another relay or a consumer was faster.
+		return Creation{}, nil
+	case creator.firstRefusal != nil && creator.firstRefusal.Error() != err.Error():
+		// The last attempt is the weakest, so the answer to the first says more about what to change.
+		return Creation{}, fmt.Errorf("%w; the answer to the first attempt, with %s, was: %s",
+			err, creator.firstRefused, creator.firstRefusal.Error())
+	default:
+		return Creation{}, err
+	}
+}
+
+// topicCreator holds the state of the attempts to create one topic.
+type topicCreator struct {
+	client *Client
+	name   string
+	// partitions are those of the topic, and dryPartitions those of a dry run. Dry runs count
+	// against a quota for new partitions, so they use the brokers' default unless a policy refuses it.
+	partitions, dryPartitions int32
+	defaults                  replication
+	// firstRefusal is the first answer of a policy, and firstRefused is what it has refused.
+	firstRefusal error
+	firstRefused replication
+}
+
+// createSafest creates the topic with the safest replication that the brokers accept. It only gives
+// up our own choices, and never the replicas that the user has asked for.
+func (t *topicCreator) createSafest(ctx context.Context, replicas int16) (minInSync int16, err error) {
 	// The response shows the brokers' defaults, but only to a login with DescribeConfigs. It is an
 	// error for any login if the default needs more brokers than there are. Some are then missing,
 	// and a topic that we created now would have too few replicas for good.
-	defaults, err := c.requestTopic(ctx, name, 0, replication{replicas: replicas}, true)
-	switch {
-	case err == nil:
-		// The default partitions will do for dry runs, which count against a quota for new ones.
-		partitions = 0
-	case !isAgainstPolicy(err):
-		return replication{}, err
-	}
-	try := func(replicas int16) (replication, error) {
-		choice := replication{replicas, inSyncFor(replicas, defaults.inSync)}
-		_, err := c.requestTopic(ctx, name, partitions, choice, true)
-		if choice.inSync > 0 && isAgainstPolicy(err) {
-			choice.inSync = 0
-			_, err = c.requestTopic(ctx, name, partitions, choice, true)
-		}
-		return choice, err
+	t.defaults, err = t.client.requestTopic(ctx, t.name, 0, replication{replicas: replicas}, true)
+	if isAgainstPolicy(err) {
+		t.dryPartitions = t.partitions
+	} else if err != nil {
+		return 0, err
 	}
 	if replicas > 0 {
-		return try(replicas)
+		return t.createWith(ctx, replicas)
 	}
 	// Only the controller knows how many replicas are possible. The metadata leaves out a broker that
 	// is down, but KRaft still places replicas on it.
-	for replicas = max(safeReplicas, defaults.replicas); replicas >= max(1, defaults.replicas); replicas-- {
-		choice, err := try(replicas)
-		if isAgainstPolicy(err) {
-			break
-		}
-		if !errors.Is(err, sarama.ErrInvalidReplicationFactor) {
-			return choice, err
+	for replicas = max(safeReplicas, t.defaults.replicas); replicas >= max(1, t.defaults.replicas); replicas-- {
+		minInSync, err = t.createWith(ctx, replicas)
+		if !isAgainstPolicy(err) && !errors.Is(err, sarama.ErrInvalidReplicationFactor) {
+			return minInSync, err
 		}
 	}
-	return replication{}, nil
+	created, err := t.client.requestTopic(ctx, t.name, t.partitions, replication{}, false)
+	return cmp.Or(created.inSync, t.defaults.inSync), err
+}
+
+// createWith creates the topic with these replicas, and leaves min.insync.replicas to the brokers
+// if a policy refuses ours.
+func (t *topicCreator) createWith(ctx context.Context, replicas int16) (minInSync int16, err error) {
+	choice := replication{replicas, inSyncFor(replicas, t.defaults.inSync)}
+	err = t.attempt(ctx, choice)
+	if choice.inSync > 0 && isAgainstPolicy(err) {
+		choice.inSync = 0
+		err = t.attempt(ctx, choice)
+	}
+	return cmp.Or(choice.inSync, t.defaults.inSync), err
+}
+
+// attempt makes a dry run first, because Kafka 3.3 keeps the settings of a refused request for the
+// next topic of that name. The real request can still be refused: Redpanda, for example, counts its
+// brokers only then.
+func (t *topicCreator) attempt(ctx context.Context, choice replication) error {
+	_, err := t.client.requestTopic(ctx, t.name, t.dryPartitions, choice, true)
+	if err == nil {
+		_, err = t.client.requestTopic(ctx, t.name, t.partitions, choice, false)
+	}
+	if isAgainstPolicy(err) && t.firstRefusal == nil {
+		t.firstRefusal, t.firstRefused = err, choice
+	}
+	return err
 }
 
 // inSyncFor returns the min.insync.replicas of a new topic, or zero to inherit that of the brokers.

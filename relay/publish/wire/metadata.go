@@ -258,12 +258,19 @@ func (c *Client) Leaders(ctx context.Context, targets []TopicPartition) ([]*sara
 	return brokers, errs, nil
 }
 
+// knownTopic returns the metadata of a topic, and looks it up only if it is unknown.
+func (c *Client) knownTopic(ctx context.Context, name string) (*Topic, error) {
+	if known := c.topics[name]; known != nil {
+		return known, nil
+	}
+	found, failed := c.LookUpTopics(ctx, []string{name})
+	return found[name], failed[name]
+}
+
 // leaderOf returns the verified leader of one partition, and looks its topic up if that is unknown.
 func (c *Client) leaderOf(ctx context.Context, target TopicPartition) (*sarama.Broker, error) {
-	if c.topics[target.Topic] == nil {
-		if _, failed := c.LookUpTopics(ctx, []string{target.Topic}); failed[target.Topic] != nil {
-			return nil, failed[target.Topic]
-		}
+	if _, err := c.knownTopic(ctx, target.Topic); err != nil {
+		return nil, err
 	}
 	leaders, errs, err := c.Leaders(ctx, []TopicPartition{target})
 	if err != nil {
@@ -359,17 +366,4 @@ func (c *Client) ClusterID(ctx context.Context) (id string, err error) {
 		return err
 	})
 	return id, err
-}
-
-// TopicSize returns the number of a topic's partitions, and that of the replicas of its first.
-func (c *Client) TopicSize(ctx context.Context, name string) (partitions, replicas int, err error) {
-	size, err := await(ctx, c, func() ([2]int, error) {
-		all, err := c.sarama.Partitions(name)
-		if err != nil {
-			return [2]int{}, err
-		}
-		holders, err := c.sarama.Replicas(name, 0)
-		return [2]int{len(all), len(holders)}, err
-	})
-	return size[0], size[1], err
 }

@@ -11,7 +11,8 @@ type ProvisionTopicApplyConfiguration struct {
 	Partitions *int32 `json:"partitions,omitempty"`
 	// replicationFactor is the number of replicas of a new topic. With three or more, the topic
 	// gets a min.insync.replicas of at least 2. A higher default of the brokers wins over our
-	// default if the login has DescribeConfigs. Default: 3, or one on each broker if there are fewer.
+	// default if the login has DescribeConfigs. Set it to 1 to accept an existing topic with a
+	// single replica. Default: 3, or one on each broker if there are fewer.
 	ReplicationFactor *int32 `json:"replicationFactor,omitempty"`
 }
 
