@@ -37,6 +37,16 @@ var ownTableKinds = []struct{ name, writtenAt, otherColumns string }{
 	},
 }
 
+// AuditReadColumns returns the columns of the audit table that relays and replays read. The others
+// hold errors and discarded events, which the role of another fleet must not see.
+func AuditReadColumns(lacksName bool) []string {
+	columns := []string{"replay", "event", "id", "outbox", "replayed_at"}
+	if lacksName {
+		return columns
+	}
+	return append(columns, "outbox_name")
+}
+
 // OwnSchemas are the schemas of the relays' own tables, by table name. It lacks the tables that do
 // not exist.
 type OwnSchemas map[string]string
@@ -57,8 +67,8 @@ type OwnTables struct {
 	// SecondJournal is the schema of a journal that is not used although it has records of the outbox,
 	// or empty.
 	SecondJournal string
-	// AuditHasName is false for an audit table that lacks the column outbox_name.
-	AuditHasName bool
+	// AuditLacksName says that the audit table exists without the column outbox_name.
+	AuditLacksName bool
 }
 
 // OwnTablesRead is the first query of ReadOwnTables, and the only one unless two tables have one
@@ -110,8 +120,8 @@ func ReadOwnTables(ctx context.Context, q postgres.Querier, outboxTable outbox.T
 			}
 		}
 		own.OwnSchemas[kind.name] = tables[0].Schema
-		if kind.name == AuditTableName && tables[0].HasOutboxName {
-			own.AuditHasName = true
+		if kind.name == AuditTableName && !tables[0].HasOutboxName {
+			own.AuditLacksName = true
 		}
 	}
 	return own, nil

@@ -76,8 +76,9 @@ func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replaySt
 	type answer struct{ TooEarly, Exists, Usable, KeepsRows, MayDelete bool }
 	audit := stmts.Layout.OwnSchemas.Table(s.config.Table, AuditTableName)
 	found, err := QueryAll(ctx, s, conn, pgx.RowToStructByName[answer], stmts.render("replay_begin"), pgx.NamedArgs{
-		"schema": audit.Schema,
-		"before": r.Before,
+		"schema":       audit.Schema,
+		"before":       r.Before,
+		"read_columns": AuditReadColumns(stmts.Layout.AuditLacksName),
 	})
 	if err != nil {
 		return err

@@ -31,7 +31,7 @@ func (c Config) Values(l Layout) Values {
 	return Values{
 		"Table": Target(c.Table, m, l.Columns), "TableName": postgres.Literal(c.Table.SQL()), "InFilter": l.Columns.InFilter(m),
 		"AuditTable": l.OwnSchemas.Table(c.Table, AuditTableName).SQL(), "CrashTable": l.OwnSchemas.Table(c.Table, CrashTableName).SQL(),
-		"JournalTable": l.OwnSchemas.Table(c.Table, JournalTableName).SQL(), "AuditHasName": l.AuditHasName,
+		"JournalTable": l.OwnSchemas.Table(c.Table, JournalTableName).SQL(), "AuditHasName": !l.AuditLacksName,
 		"SecondJournalTable": outbox.Table{Schema: l.SecondJournal, Name: JournalTableName}.SQL(), "OfSecondJournal": false,
 		"IDType": CastName(l.Columns[m.ID].Type), "TokenType": CastName(l.Columns[m.ClaimToken].Type),
 		"PartitionType": CastName(l.Columns[m.PartitionKey].Type), "ErrorLength": errorLength(l.Columns[m.LastError]),

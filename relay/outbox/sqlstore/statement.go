@@ -181,7 +181,7 @@ func Use(name string, sent bool, indexes ...string) Usage { return Usage{name, s
 
 // List returns the statements that are sent for a table, for review.
 func (d Dialect) List(c Config, l Layout, batchSize int, usages []Usage, indexes []Index) (all []Statement) {
-	audit := ownTable{Table: l.OwnSchemas.Table(c.Table, AuditTableName), HasOutboxName: l.AuditHasName}
+	audit := ownTable{Table: l.OwnSchemas.Table(c.Table, AuditTableName), HasOutboxName: !l.AuditLacksName}
 	values := d.Values(l).forReplay(Selection{IDs: []string{}}).With(audit.useValues("replayed_at"))
 	for _, u := range slices.Concat(usages, drainUsages) {
 		if u.sent {

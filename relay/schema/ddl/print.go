@@ -228,7 +228,7 @@ func WakeTrigger(table outbox.Table) string {
 
 // Grants returns all grants of a relay's role, including those for retention and ordering.
 func Grants(o facts.Outbox, role string, l sqlstore.Layout) string {
-	text := GrantTable(o, role) + GrantOwnTables(o.Table, l.OwnSchemas, role, o.OwnTableNames()...)
+	text := GrantTable(o, role) + GrantOwnTables(o.Table, l.OwnTables, role, o.OwnTableNames()...)
 	if o.Use.Retention != nil {
 		text += GrantDelete(o.Table, role) + "\n"
 	}
@@ -255,22 +255,23 @@ func GrantTable(o facts.Outbox, role string) string {
 	})
 }
 
-// GrantOwnTables returns the grants that a role needs on the named relayfleet_* tables.
-func GrantOwnTables(table outbox.Table, schemas sqlstore.OwnSchemas, role string, names ...string) string {
+// GrantOwnTables returns the grants that a role needs on the named relayfleet_* tables. It
+// revokes nothing, because other programs may rely on a wider grant that the role already has.
+func GrantOwnTables(table outbox.Table, chosen sqlstore.OwnTables, role string, names ...string) string {
 	var usage, tables string
 	for _, name := range names {
-		own := schemas.Table(table, name)
+		own := chosen.OwnSchemas.Table(table, name)
 		if own.Schema != table.Schema {
 			usage = fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s;\n", quoted(own.Schema), quoted(role))
 		}
-		tables += fmt.Sprintf("GRANT %s ON TABLE %s TO %s;\n", list(facts.OwnPrivileges[name]), own.SQL(), quoted(role))
+		tables += fmt.Sprintf("GRANT %s ON TABLE %s TO %s;\n", facts.PrivilegesToGrant(name, chosen), own.SQL(), quoted(role))
 	}
 	return usage + tables
 }
 
-// GrantOwnTable is GrantOwnTables for one table.
+// GrantOwnTable is GrantOwnTables for one table that has all of its columns.
 func GrantOwnTable(table, own outbox.Table, role string) string {
-	return GrantOwnTables(table, sqlstore.OwnSchemas{own.Name: own.Schema}, role, own.Name)
+	return GrantOwnTables(table, sqlstore.OwnTables{OwnSchemas: sqlstore.OwnSchemas{own.Name: own.Schema}}, role, own.Name)
 }
 
 // GrantDelete lets a role delete published rows.

@@ -48,6 +48,16 @@ var OwnPrivileges = map[string][]string{
 	sqlstore.DestinationTableName: {"SELECT", "INSERT", "UPDATE", "DELETE"},
 }
 
+// PrivilegesToGrant returns the OwnPrivileges of a table as a GRANT lists them. It limits SELECT on
+// the audit table to the columns that are read.
+func PrivilegesToGrant(name string, own sqlstore.OwnTables) string {
+	privileges := list(OwnPrivileges[name])
+	if name != sqlstore.AuditTableName {
+		return privileges
+	}
+	return strings.Replace(privileges, "SELECT", "SELECT ("+list(sqlstore.AuditReadColumns(own.AuditLacksName))+")", 1)
+}
+
 // Audit returns the table that records replays, or the zero value if relays do not need it.
 func (f Facts) Audit() OwnTable { return f.Own[sqlstore.AuditTableName] }
 
@@ -81,7 +91,7 @@ func ReadOwnTables(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	if err != nil {
 		return f, err
 	}
-	f.Layout.SecondJournal, f.Layout.AuditHasName = chosen.SecondJournal, chosen.AuditHasName
+	f.Layout.SecondJournal = chosen.SecondJournal
 	for _, name := range f.OwnTableNames() {
 		table, err := findOwnTable(ctx, db, f, chosen.OwnSchemas.Table(f.Table, name))
 		if err != nil {
@@ -99,6 +109,7 @@ func ReadOwnTables(ctx context.Context, db *Session, f Facts) (Facts, error) {
 		}
 		f.Layout.OwnSchemas[name], f.Own[name] = table.Schema, table
 	}
+	f.Layout.AuditLacksName = chosen.AuditLacksName && f.Audit().Exists // A table that replaces the chosen one has the column.
 	return f, nil
 }
 
@@ -135,8 +146,13 @@ func readOwnTable(ctx context.Context, db *Session, table outbox.Table) (OwnTabl
 }
 
 func ownTableRead(table outbox.Table) postgres.Read {
-	return postgres.NewRead(templates.Render("check_own_table", nil),
-		pgx.StrictNamedArgs{"schema": table.Schema, "table": table.Name, "privileges": OwnPrivileges[table.Name]})
+	var readColumns []string
+	if table.Name == sqlstore.AuditTableName {
+		readColumns = sqlstore.AuditReadColumns(false) // The query ignores a column that the table lacks.
+	}
+	return postgres.NewRead(templates.Render("check_own_table", nil), pgx.StrictNamedArgs{
+		"schema": table.Schema, "table": table.Name, "privileges": OwnPrivileges[table.Name], "read_columns": readColumns,
+	})
 }
 
 // placeOwnTable chooses the schema of a missing table. It prefers outbox.OwnSchema if the user has

@@ -192,7 +192,7 @@ func adviseGrants(f facts.Facts, found Finding) Finding {
 	}
 	grant := ddl.GrantTable(f.Outbox, f.Server.Role)
 	if f.Audit().Exists {
-		grant += ddl.GrantOwnTables(f.Table, f.Layout.OwnSchemas, f.Server.Role, f.Audit().Name)
+		grant += ddl.GrantOwnTables(f.Table, f.Layout.OwnTables, f.Server.Role, f.Audit().Name)
 	}
 	found.Statements = []string{grant}
 	return found

@@ -133,7 +133,8 @@ func needsFix(f facts.Facts, table facts.OwnTable) bool {
 // ownTableFinding returns the finding for a relayfleet_* table that is missing or lacks grants. It
 // ends its message with purpose and, if there is no such table, with ifMissing.
 func ownTableFinding(f facts.Facts, table facts.OwnTable, purpose, ifMissing string) Finding {
-	grant := ddl.GrantOwnTable(f.Table, table.Table, f.Server.Role)
+	chosen := sqlstore.OwnTables{OwnSchemas: sqlstore.OwnSchemas{table.Name: table.Schema}, AuditLacksName: f.Layout.AuditLacksName}
+	grant := ddl.GrantOwnTables(f.Table, chosen, f.Server.Role, table.Name)
 	if table.Exists {
 		return Finding{Message: table.DescribeMissingGrants() + purpose, Advice: "grant it", Statements: []string{grant}}
 	}
@@ -149,7 +150,7 @@ func ownTableFinding(f facts.Facts, table facts.OwnTable, purpose, ifMissing str
 	}
 	return Finding{
 		Message:    "there is no table " + table.SQL() + purpose + ifMissing,
-		Advice:     "create it, and grant the relays' role " + list(facts.OwnPrivileges[table.Name]) + " on it",
+		Advice:     "create it, and grant the relays' role " + facts.PrivilegesToGrant(table.Name, chosen) + " on it",
 		Statements: statements, additive: true,
 	}
 }

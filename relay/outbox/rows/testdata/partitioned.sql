@@ -241,9 +241,9 @@ WITH discarded AS (
     RETURNING o."id" AS id, o."event_id"::text AS partition, COALESCE(o."event_id"::text, o."id"::text) AS event,
               o."last_error"::text AS error, to_json(o.*) AS content
 ), recorded AS (
-    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error, discarded_row)
+    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error, discarded_row, outbox_name)
     SELECT @replay::bytea, d.event, d.id::text, '"public"."outbox"'::regclass, @reason::text, @requested_by::text, min(d.error),
-           CASE WHEN count(*) = 1 THEN (array_agg(d.content))[1] ELSE json_agg(d.content) END
+           CASE WHEN count(*) = 1 THEN (array_agg(d.content))[1] ELSE json_agg(d.content) END, '"public"."outbox"'
     FROM discarded AS d
     GROUP BY d.event, d.id
 )
@@ -341,8 +341,8 @@ WITH locked AS MATERIALIZED (
       AND o."event_id" = ANY (ARRAY[c.partition_key])
     RETURNING o."id" AS id, o."event_id"::text AS partition, COALESCE(o."event_id"::text, o."id"::text) AS event, c.error
 ), recorded AS (
-    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error)
-    SELECT @replay::bytea, d.event, d.id::text, '"public"."outbox"'::regclass, @reason::text, @requested_by::text, min(d.error)
+    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error, outbox_name)
+    SELECT @replay::bytea, d.event, d.id::text, '"public"."outbox"'::regclass, @reason::text, @requested_by::text, min(d.error), '"public"."outbox"'
     FROM replayed AS d
     GROUP BY d.event, d.id
 )
@@ -350,17 +350,21 @@ SELECT d.id, d.partition FROM replayed AS d;
 
 /* relayfleet:own_table_use */
 SELECT COALESCE(
-    (SELECT max(t.replayed_at) FROM "public"."relayfleet_replay" AS t WHERE t.outbox = to_regclass('"public"."outbox"'))) AS used_at;
+    (SELECT max(t.replayed_at) FROM "public"."relayfleet_replay" AS t WHERE t.outbox = to_regclass('"public"."outbox"')),
+    (SELECT max(t.replayed_at) FROM "public"."relayfleet_replay" AS t WHERE t.outbox_name = '"public"."outbox"')) AS used_at;
 
 /* relayfleet:own_tables */
 SELECT c.relname::text AS name, n.nspname::text AS schema,
-       has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'INSERT') AND has_table_privilege(c.oid, 'SELECT')
-           AND a.columns @> string_to_array(t.columns, ' ') AS is_readable,
+       has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'INSERT')
+           AND a.columns @> string_to_array(t.columns, ' ') AND a.may_read AS is_readable,
        'outbox_name' = ANY (a.columns) AS has_outbox_name
 FROM unnest(@names::name[], @columns::text[]) AS t (name, columns)
 JOIN pg_class AS c ON c.relname = t.name AND c.relkind IN ('r', 'p')
 JOIN pg_namespace AS n ON n.oid = c.relnamespace AND n.nspname IN (@outbox_schema::name, @own_schema::name)
-CROSS JOIN LATERAL (SELECT ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid) AS columns) AS a
+CROSS JOIN LATERAL (
+    SELECT COALESCE(array_agg(attname::text), '{}') AS columns, bool_and(has_column_privilege(c.oid, attnum, 'SELECT')) AS may_read
+    FROM pg_attribute
+    WHERE attrelid = c.oid AND attname::text = ANY (string_to_array(t.columns, ' ') || 'outbox_name'::text)) AS a
 ORDER BY c.relname, is_readable DESC, (has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'INSERT')) DESC, n.nspname = @own_schema::name;
 
 /* relayfleet:read */
@@ -580,8 +584,8 @@ WITH replayed AS (
         AND r.id = o."id"::text) IS NULL
     RETURNING o."id" AS id, o."event_id"::text AS partition, COALESCE(o."event_id"::text, o."id"::text) AS event, o."last_error"::text AS error
 ), recorded AS (
-    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error)
-    SELECT @replay::bytea, d.event, d.id::text, '"public"."outbox"'::regclass, @reason::text, @requested_by::text, min(d.error)
+    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error, outbox_name)
+    SELECT @replay::bytea, d.event, d.id::text, '"public"."outbox"'::regclass, @reason::text, @requested_by::text, min(d.error), '"public"."outbox"'
     FROM replayed AS d
     GROUP BY d.event, d.id
 )
@@ -589,8 +593,9 @@ SELECT d.id, d.partition FROM replayed AS d;
 
 /* relayfleet:replay_begin */
 SELECT @before::timestamptz > statement_timestamp() AS too_early, c.oid IS NOT NULL AS exists,
-       COALESCE(has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')
-           AND has_table_privilege(c.oid, 'INSERT'), false) AS usable,
+       COALESCE(has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'INSERT')
+           AND (SELECT bool_and(has_column_privilege(c.oid, a.attnum, 'SELECT')) FROM pg_attribute AS a
+                WHERE a.attrelid = c.oid AND a.attname = ANY (@read_columns::name[])), false) AS usable,
        EXISTS (SELECT FROM pg_attribute AS a WHERE a.attrelid = c.oid AND a.attname = 'discarded_row') AS keeps_rows,
        has_table_privilege('"public"."outbox"'::regclass, 'DELETE') AS may_delete
 FROM pg_namespace AS n

@@ -1450,13 +1450,16 @@ OR EXISTS (
 -- one. is_readable: own_table_use.sql can run on it.
 /* relayfleet:own_tables */
 SELECT c.relname::text AS name, n.nspname::text AS schema,
-       has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'INSERT') AND has_table_privilege(c.oid, 'SELECT')
-           AND a.columns @> string_to_array(t.columns, ' ') AS is_readable,
+       has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'INSERT')
+           AND a.columns @> string_to_array(t.columns, ' ') AND a.may_read AS is_readable,
        'outbox_name' = ANY (a.columns) AS has_outbox_name
 FROM unnest(@names::name[], @columns::text[]) AS t (name, columns)
 JOIN pg_class AS c ON c.relname = t.name AND c.relkind IN ('r', 'p')
 JOIN pg_namespace AS n ON n.oid = c.relnamespace AND n.nspname IN (@outbox_schema::name, @own_schema::name)
-CROSS JOIN LATERAL (SELECT ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid) AS columns) AS a
+CROSS JOIN LATERAL (
+    SELECT COALESCE(array_agg(attname::text), '{}') AS columns, bool_and(has_column_privilege(c.oid, attnum, 'SELECT')) AS may_read
+    FROM pg_attribute
+    WHERE attrelid = c.oid AND attname::text = ANY (string_to_array(t.columns, ' ') || 'outbox_name'::text)) AS a
 ORDER BY c.relname, is_readable DESC, (has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'INSERT')) DESC, n.nspname = @own_schema::name;
 
 -- Only if two of the relays' own tables have the same name: reads the time of the outbox's newest
@@ -1471,8 +1474,9 @@ SELECT COALESCE(
 -- used, and what a discard needs.
 /* relayfleet:replay_begin */
 SELECT @before::timestamptz > statement_timestamp() AS too_early, c.oid IS NOT NULL AS exists,
-       COALESCE(has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')
-           AND has_table_privilege(c.oid, 'INSERT'), false) AS usable,
+       COALESCE(has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'INSERT')
+           AND (SELECT bool_and(has_column_privilege(c.oid, a.attnum, 'SELECT')) FROM pg_attribute AS a
+                WHERE a.attrelid = c.oid AND a.attname = ANY (@read_columns::name[])), false) AS usable,
        EXISTS (SELECT FROM pg_attribute AS a WHERE a.attrelid = c.oid AND a.attname = 'discarded_row') AS keeps_rows,
        has_table_privilege('"public"."outbox"'::regclass, 'DELETE') AS may_delete
 FROM pg_namespace AS n
