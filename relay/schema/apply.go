@@ -66,7 +66,8 @@ func AdminConfig(c postgres.Config, uriFile string) postgres.Config {
 // there is a blocking finding that only the user can fix.
 func (c *Checker) plan(ctx context.Context, changes Changes) (Report, ddl.Plan, error) {
 	var plan ddl.Plan
-	found, err := c.run(ctx, facts.Caller{IsOwner: true, PrefersOwnSchema: changes.OwnSchema}, func(ctx context.Context, r *run) {
+	caller := facts.Caller{IsOwner: true, PrefersOwnSchema: changes.OwnSchema, RelayRole: changes.Role}
+	found, err := c.run(ctx, caller, func(ctx context.Context, r *run) {
 		if changes.ExistingRows == SkipRows && !c.outbox.Mapping.ByShard() {
 			r.err = errors.New("--existing-rows skip is for claims by shard: in rows, relays publish the rows that have the status ready")
 			return

@@ -1,4 +1,4 @@
-CREATE SEQUENCE {{.Sequence}};
+{{.CreateSequence -}}
 ALTER SEQUENCE {{.Sequence}} OWNER TO {{.Owner}};
 -- Every role that may insert draws numbers, also one that is created later. USAGE cannot set them.
 GRANT USAGE ON SEQUENCE {{.Sequence}} TO PUBLIC;

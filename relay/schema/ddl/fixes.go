@@ -23,6 +23,10 @@ func CreatePreset(ctx context.Context, db *facts.Session, f facts.Facts, payload
 	if err != nil {
 		return nil, "", err
 	}
+	webRoles, err := facts.ReadWebRoles(ctx, db, f, f.Table.Schema)
+	if err != nil {
+		return nil, "", err
+	}
 	var base, further, own []string
 	for i, w := range f.StoreSQL().Indexes(sqlstore.Layout{}) {
 		name, err := names.free(ctx, f, w.Name)
@@ -38,7 +42,7 @@ func CreatePreset(ctx context.Context, db *facts.Session, f facts.Facts, payload
 	for _, name := range slices.Backward(f.OwnTableNames()) {
 		own = append(own, CreateOwnTable(f.Own[name])...)
 	}
-	create := createTable(f.Outbox, payload, identity) + strings.Join(append(base, Distinct(own)...), "")
+	create := createTable(f.Outbox, payload, identity, webRoles) + strings.Join(append(base, Distinct(own)...), "")
 	if readsIdentity(f.Outbox) {
 		sequence = identity.SQL()
 	}
@@ -54,7 +58,21 @@ func CreateOwnTable(table facts.OwnTable) (statements []string) {
 	if table.LacksSchema {
 		statements = append(statements, createOwnSchema)
 	}
-	return append(statements, OwnTable(table.Table))
+	return append(statements, withoutWebAccess(OwnTable(table.Table), table.Table, table.WebRoles))
+}
+
+// withoutWebAccess extends the DDL that creates a table or a sequence, so that the roles get no
+// access to it. The result is one statement, and thus one transaction even if it is pasted into
+// psql.
+func withoutWebAccess(create string, relation outbox.Table, roles []string) string {
+	if len(roles) == 0 {
+		return create
+	}
+	var names []string
+	for _, role := range roles {
+		names = append(names, literal(role))
+	}
+	return doBlock("create_private", facts.Fragments{"Create": create, "Name": literal(relation.SQL()), "Roles": list(names)}) + "\n"
 }
 
 // AddColumns returns an ADD COLUMN statement for each named column that is missing and can be
@@ -78,10 +96,15 @@ func AddNumber(ctx context.Context, db *facts.Session, f facts.Facts) (statement
 	if err != nil {
 		return nil, "", err
 	}
+	webRoles, err := facts.ReadWebRoles(ctx, db, f, name.Schema)
+	if err != nil {
+		return nil, "", err
+	}
 	table, err := facts.QueryRow[struct{ Owner string }](ctx, db, f.Render("check_owner", nil), f.TableOID())
 	add := renderFile("add_number.sql", facts.Fragments{
 		"Table": f.Table.SQL(), "Column": quoted(f.Mapping.Sequence), "Sequence": name.SQL(), "SequenceName": literal(name.SQL()),
 		"Owner": table.Owner, "HistoryNumber": sqlstore.HistoryNumber,
+		"CreateSequence": withoutWebAccess("CREATE SEQUENCE "+name.SQL()+";\n", name, webRoles),
 	})
 	return append([]string{add}, Backfill(f)...), name.SQL(), err
 }

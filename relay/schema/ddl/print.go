@@ -105,7 +105,7 @@ func (changes Changes) print(o facts.Outbox) (string, error) {
 }
 
 func (changes Changes) essentials(o facts.Outbox) string {
-	text := createTable(o, changes.Payload, identitySequence(o)) + createAll(baseIndexes(o))
+	text := createTable(o, changes.Payload, identitySequence(o), nil) + createAll(baseIndexes(o))
 	if o.Use.NeedsWakeTrigger() {
 		text += WakeTrigger(o.Table)
 	}
@@ -163,15 +163,15 @@ func baseIndexes(o facts.Outbox) []sqlstore.Index {
 }
 
 // createTable returns the DDL of the configured preset's table, including any extra columns that
-// the settings name.
-func createTable(o facts.Outbox, payload string, sequence outbox.Table) string {
+// the settings name. webRoles get no access to it.
+func createTable(o facts.Outbox, payload string, sequence outbox.Table, webRoles []string) string {
 	identity := "GENERATED ALWAYS AS IDENTITY"
 	if sequence.Name != o.Table.Name+identitySuffix(o) { // PostgreSQL would choose another name than the grants have.
 		identity += " (SEQUENCE NAME " + sequence.SQL() + ")"
 	}
 	var text strings.Builder
 	values := facts.Fragments{"Table": o.Table.SQL(), "Payload": payload, "Identity": identity}
-	text.WriteString(renderFile(strings.ToLower(o.Use.Preset)+".sql", values))
+	text.WriteString(withoutWebAccess(renderFile(strings.ToLower(o.Use.Preset)+".sql", values), o.Table, webRoles))
 	for _, name := range o.FurtherColumns() { // A preset's table may have a column that its mapping lacks, as Debezium's has "type".
 		fmt.Fprintf(&text, "ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s text;\n", o.Table.SQL(), quoted(name))
 	}

@@ -107,6 +107,8 @@ type Caller struct {
 	// PrefersOwnSchema asks for missing relayfleet_* tables to be created in a separate schema
 	// (--own-schema).
 	PrefersOwnSchema bool
+	// RelayRole is the role to which schema apply grants what relays need (--role), or empty.
+	RelayRole string
 }
 
 // IsUser says whether a user runs the check, and not a relay or schema apply. A user wants to see

@@ -21,6 +21,8 @@ type OwnTable struct {
 	InsteadOf string
 	// LacksSchema says that the table's schema must be created first.
 	LacksSchema bool
+	// WebRoles must lose their access to a missing table when it is created.
+	WebRoles []string
 }
 
 // OwnTableState holds a relayfleet_* table's properties and the role's privileges on it, as read by
@@ -155,9 +157,18 @@ func ownTableRead(table outbox.Table) postgres.Read {
 	})
 }
 
-// placeOwnTable chooses the schema of a missing table. It prefers outbox.OwnSchema if the user has
-// asked for that, or if the crash table is already there.
+// placeOwnTable says where a missing table is created, and which web roles would have access there.
 func placeOwnTable(ctx context.Context, db *Session, f Facts, table OwnTable) (_ OwnTable, note string, _ error) {
+	table, note, err := chooseSchema(ctx, db, f, table)
+	if err == nil && !table.Exists {
+		table.WebRoles, err = ReadWebRoles(ctx, db, f, table.Schema)
+	}
+	return table, note, err
+}
+
+// chooseSchema chooses the schema of a missing table. It prefers outbox.OwnSchema if the user has
+// asked for that, or if the crash table is already there.
+func chooseSchema(ctx context.Context, db *Session, f Facts, table OwnTable) (_ OwnTable, note string, _ error) {
 	isMissing := !table.Exists && table.InsteadOf == ""
 	joinsCrashTable := isMissing && f.Crashes().Exists && f.Crashes().Schema == outbox.OwnSchema
 	switch {

@@ -72,6 +72,13 @@ type DefaultGrant struct {
 // WebRoles are the roles of requests from the internet in Supabase and PostgREST.
 var WebRoles = []string{"anon", "authenticated", "web_anon"}
 
+// ReadWebRoles returns the WebRoles that default privileges may give access to a new table or
+// sequence in the schema. It leaves out the session's role and that of the relays.
+func ReadWebRoles(ctx context.Context, db *Session, f Facts, schema string) ([]string, error) {
+	return db.QueryNames(ctx, templates.Render("check_web_roles", nil),
+		pgx.StrictNamedArgs{"schema": schema, "web_roles": WebRoles, "relay_role": f.Caller.RelayRole})
+}
+
 // ReadRelated reads the grants, foreign keys, triggers and other objects of Related, usually in one
 // round trip.
 func ReadRelated(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
