@@ -40,12 +40,11 @@ func newSchemaPrint() *cobra.Command {
 It needs no database, so you can use it to write a migration. Create the role that gets the grants
 before you run the SQL.
 
-Without --config or --preset, it prints the preset Queue, whose payload is bytea unless you pass
---payload.
+Without --config or --preset, it prints the preset Queue.
 
-With --config, it prints what "relayfleet relay --create" would create for that settings file. The
-payload is then json, --own-schema is on, and grants are printed only with --role.`,
-		Example: `  relayfleet schema print --preset Queue --table public.outbox --role relay --payload json`,
+With --config, it prints what "relayfleet relay --create" would create for that settings file.
+--own-schema is then on, and grants are printed only with --role.`,
+		Example: `  relayfleet schema print --preset Queue --table public.outbox --role relay`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			text, err := f.ddl()
@@ -119,7 +118,6 @@ func (f *printFlags) settingsDDL() (string, error) {
 		f.changes.Role = ""
 	}
 	f.changes.OwnSchema = f.changes.OwnSchema || !isSet("own-schema")
-	f.changes.Payload = cmp.Or(f.changes.Payload, relay.CreatedPayload)
 	f.source.uriFile = "unused" // The file need not name a database.
 	s, err := f.source.load()
 	if err != nil {

@@ -98,7 +98,7 @@ func (r *Relay) applySchema(ctx context.Context, db *postgres.DB) error {
 	}
 	note := func(sentence string) { r.log.Info("about the table", "note", sentence) }
 	left, err := checker.Apply(ctx, schema.Changes{
-		Payload: CreatedPayload, OwnSchema: true,
+		OwnSchema:    true,
 		KeepTriggers: true, // Adding a trigger would wait for a lock on a table in use.
 		Show:         r.logStatement,
 		Note:         note,

@@ -97,9 +97,6 @@ func useOf(s settings.Settings) schema.Use {
 	}
 }
 
-// CreatedPayload is the type of the payload in a table that Create makes.
-const CreatedPayload = "json"
-
 // PrintSchema returns the DDL that creates the configured table in an empty database.
 func PrintSchema(s settings.Settings, changes schema.Changes) (string, error) {
 	return schema.PrintOutbox(outbox.Table(s.Table), s.TableMapping(), useOf(s), changes)

@@ -11,6 +11,7 @@ import (
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const (
@@ -66,7 +67,7 @@ func provisionPod(relay *v1beta1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecA
 	spec := jobPod(relay, fleet, ProvisionContainer)
 	spec.Containers[0].Ports = nil
 	if table := relay.Spec.Provision.Table; table != nil {
-		addTableProvision(spec, table)
+		addTableProvision(spec, table, settings.Preset(relay.Spec.Mapping.Preset))
 	} else if !relay.Spec.Destination.IsProtected() { // With protection, the topic's Job reads the database too.
 		removeVolume(spec, databaseVolume)
 	}
@@ -80,8 +81,9 @@ func provisionPod(relay *v1beta1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecA
 	return spec
 }
 
-func addTableProvision(spec *applycorev1.PodSpecApplyConfiguration, table *v1beta1.ProvisionTable) {
-	c := spec.Containers[0].WithArgs("--create-table", "--payload="+strings.ToLower(cmp.Or(table.Payload, "JSON")))
+func addTableProvision(spec *applycorev1.PodSpecApplyConfiguration, table *v1beta1.ProvisionTable, preset settings.Preset) {
+	// The type is always spelled out, so that it doesn't depend on the image that spec.image pins.
+	c := spec.Containers[0].WithArgs("--create-table", "--payload="+cmp.Or(strings.ToLower(table.Payload), preset.PayloadType()))
 	if table.ExistingRows != "" {
 		c.WithArgs("--existing-rows=" + strings.ToLower(table.ExistingRows))
 	}

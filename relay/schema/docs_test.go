@@ -11,7 +11,6 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/schema"
-	"github.com/relayfleet/relayfleet/test/kit/outboxtest/tablesql"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the tables into docs/reference/presets.md instead of comparing with them")
@@ -39,7 +38,7 @@ func TestDocsShowCurrentDDL(t *testing.T) {
 func printed(t *testing.T, preset, name string) string {
 	t.Helper()
 	table := outbox.Table{Schema: "public", Name: name}
-	text, err := tablesql.Print(preset, table, "relayfleet", schema.Use{})
+	text, err := schema.Changes{Role: "relayfleet"}.Print(preset, table, schema.Use{})
 	require.NoError(t, err)
 	if preset == "Queue" {
 		return text

@@ -190,7 +190,7 @@ func (s *scratch) checkPublications(ctx context.Context, relays *postgres.DB) er
 // create creates the scratch schema and its tables in one transaction. The role gets the usual
 // grants of relays.
 func (s *scratch) create(ctx context.Context, role string) error {
-	ddl, err := relay.PrintSchema(s.settings, schema.Changes{Role: role})
+	ddl, err := relay.PrintSchema(s.settings, schema.Changes{Role: role, Payload: "bytea"})
 	if err != nil {
 		return err
 	}

@@ -49,6 +49,19 @@ var presets = map[Preset]TableMapping{
 // Mapping returns the preset without overrides. It is empty for an unknown preset.
 func (p Preset) Mapping() TableMapping { return presets[p] }
 
+// PayloadType returns the default type of the payload in a new table. It is json, which keeps a
+// document byte for byte, unless the preset has a type of its own.
+func (p Preset) PayloadType() string {
+	switch p {
+	case PresetStatusCodes, PresetDebezium:
+		return "jsonb"
+	case PresetToken:
+		return "text"
+	default:
+		return "json"
+	}
+}
+
 // LookupPreset returns the preset of that name.
 func LookupPreset(name string) (TableMapping, bool) {
 	m, ok := presets[Preset(name)]

@@ -78,7 +78,7 @@ func TestSubscriberResumesWithTheTablesThatCreateNames(t *testing.T) {
 	t.Parallel()
 	r := newReplication(t)
 	plan := r.source.start(nil, binary, "schema", "apply", "--database-url", r.source.url, "--delivery=ExactlyOnce",
-		"--own-schema", "--payload=json", "--dry-run")
+		"--own-schema", "--dry-run")
 	plan.requireExit(0)
 	warning := regexp.MustCompile(`publication "report".*`).FindString(plan.log())
 	for _, table := range []string{"outbox", "crashes", "replay", "journal", "destination"} {

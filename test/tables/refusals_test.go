@@ -16,7 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
-const provision = `relayfleet provision --config relay.yaml --create-table`
+const provision = `relayfleet provision --config relay.yaml --create-table --payload bytea`
 
 // waysToApply are the commands that add what a table lacks.
 var waysToApply = []string{apply, drain + " --create", provision}

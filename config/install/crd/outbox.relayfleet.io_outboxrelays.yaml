@@ -5669,7 +5669,8 @@ spec:
                       payload:
                         description: 'payload is the type of the payload column in
                           a new table: JSON (keeps a document byte for byte), JSONB,
-                          Text or Bytea. Default: JSON.'
+                          Text or Bytea. Default: JSON, unless the preset has its
+                          own type.'
                         enum:
                         - JSON
                         - JSONB

@@ -5,7 +5,7 @@ CREATE TABLE {{.Table}} (
     aggregatetype   varchar(255) NOT NULL,                    -- topic: outbox.event.<aggregatetype>
     aggregateid     varchar(255) NOT NULL,                    -- key
     type            varchar(255) NOT NULL,
-    payload         {{or .Payload "jsonb"}},
+    payload         {{.Payload}},
     seq             bigint      {{.Identity}}, -- an order to claim in; a random uuid has none
     status          text        NOT NULL DEFAULT 'READY',
     generation      bigint      NOT NULL DEFAULT 0,

@@ -11,6 +11,6 @@ CREATE TABLE {{.Table}} (
     lease_until     timestamptz,
     next_attempt_at timestamptz NOT NULL DEFAULT statement_timestamp(),
     aggregate_key   text,
-    payload         {{or .Payload "bytea"}},
+    payload         {{.Payload}},
     CHECK ((status = 'INPROGRESS') = (lease_until IS NOT NULL))
 );

@@ -6,7 +6,7 @@ CREATE TABLE {{.Table}} (
     event_id        uuid        NOT NULL DEFAULT gen_random_uuid(), -- the event's identity, the same in every attempt
     topic           text,                                     -- NULL: the resource's topic
     key             text,                                     -- NULL: no order, any partition
-    payload         {{or .Payload "bytea" | printf "%s," | printf "%-41s"}} -- NULL: tombstone
+    payload         {{.Payload | printf "%s," | printf "%-41s"}} -- NULL: tombstone
     headers         jsonb       CHECK (jsonb_typeof(headers) = 'object' OR headers IN ('null', '[]')),
     created_at      timestamptz DEFAULT statement_timestamp(),
     attempts        integer,

@@ -5,7 +5,7 @@ CREATE TABLE {{.Table}} (
     event_id        uuid        NOT NULL,                     -- the event's identity, the same in every attempt
     topic           text,                                     -- NULL: the resource's topic
     key             text,                                     -- NULL: no order, any partition
-    payload         {{or .Payload "bytea" | printf "%s," | printf "%-41s"}} -- NULL: tombstone
+    payload         {{.Payload | printf "%s," | printf "%-41s"}} -- NULL: tombstone
     headers         jsonb       NOT NULL DEFAULT '{}' CHECK (jsonb_typeof(headers) = 'object'),
     priority        smallint    NOT NULL DEFAULT 0,
     status          text        NOT NULL DEFAULT 'READY' CHECK (status IN ('READY', 'INPROGRESS', 'SENT', 'FAILED')),

@@ -13,7 +13,7 @@ CREATE TABLE {{.Table}} (
     lease_until     timestamptz,
     claim_token     uuid,
     aggregate_key   text,
-    payload         {{or .Payload "jsonb" | printf "%-11s"}} NOT NULL,
+    payload         {{.Payload | printf "%-11s"}} NOT NULL,
     created_at      timestamptz NOT NULL DEFAULT now(),
     CHECK (send_status <> 1 OR lease_until IS NOT NULL) -- a consumer that is faster than the relay leaves the lease behind
 );

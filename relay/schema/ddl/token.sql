@@ -9,6 +9,6 @@ CREATE TABLE {{.Table}} (
     attempts        integer     NOT NULL DEFAULT 0,
     last_error      text,
     aggregate_key   text,
-    payload         {{or .Payload "text" | printf "%-11s"}} NOT NULL,
+    payload         {{.Payload | printf "%-11s"}} NOT NULL,
     created_at      timestamptz NOT NULL DEFAULT now()
 );

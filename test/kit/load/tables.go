@@ -25,7 +25,7 @@ type Tables struct {
 	pool   *pgxpool.Pool
 	outbox outbox.Table
 	preset settings.Preset
-	// payload is the type of the payload column; empty means the preset's, bytea.
+	// payload is the type of the payload column; empty means bytea.
 	payload string
 }
 

@@ -12,15 +12,23 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
+// payloadType replaces the default json with bytea, so that tests can write any bytes.
+func payloadType(preset string) string {
+	if own := settings.Preset(preset).PayloadType(); own != "json" {
+		return own
+	}
+	return "bytea"
+}
+
 // Print returns a preset's DDL with the indexes and grants for the given use.
 func Print(preset string, table outbox.Table, role string, use facts.Use) (string, error) {
-	return ddl.Changes{Role: role}.Print(preset, table, use)
+	return ddl.Changes{Role: role, Payload: payloadType(preset)}.Print(preset, table, use)
 }
 
 // Essentials returns a preset's DDL without its schema, its grants and the table of destinations.
 func Essentials(preset string, table outbox.Table) (string, error) {
 	use := facts.Use{Preset: preset, WakeTrigger: true}
-	text, err := ddl.Changes{}.PrintOutbox(facts.Outbox{Table: table, Mapping: settings.Preset(preset).Mapping(), Use: use})
+	text, err := ddl.Changes{Payload: payloadType(preset)}.PrintOutbox(facts.Outbox{Table: table, Mapping: settings.Preset(preset).Mapping(), Use: use})
 	text = strings.TrimPrefix(text, "CREATE SCHEMA IF NOT EXISTS "+sqlstore.Quoted(table.Schema)+";\n")
 	return strings.TrimSuffix(text, ownTable(table, sqlstore.DestinationTableName)), err
 }
