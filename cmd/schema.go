@@ -28,7 +28,7 @@ func newSchema() *cobra.Command {
 
 func addCreationFlags(c *cobra.Command, changes *schema.Changes) {
 	c.Flags().StringVar(&changes.Payload, "payload", "",
-		"the payload's type in a new table: json (keeps JSON byte for byte), jsonb, text or bytea (default: json, or the preset's own type)")
+		"the payload's type in a new table: json (keeps JSON byte for byte), jsonb, text or bytea (default: json)")
 	c.Flags().BoolVar(&changes.OwnSchema, "own-schema", false,
 		"create the relayfleet_* tables in schema relayfleet, apart from the application's tables")
 }

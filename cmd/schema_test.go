@@ -96,17 +96,15 @@ func TestSchemaPrintDefaultsToQueue(t *testing.T) {
 	require.Equal(t, want, text)
 }
 
-func TestPayloadIsJSONUnlessThePresetHasItsOwnType(t *testing.T) {
-	for preset, want := range map[string]string{
-		"Queue": "json", "Relayfleet": "json", "Lab": "json", "StatusCodes": "jsonb", "Debezium": "jsonb", "Token": "text",
-	} {
+func TestPayloadIsJSONWithEveryPreset(t *testing.T) {
+	for _, preset := range []string{"Queue", "Relayfleet", "Lab", "StatusCodes", "Debezium", "Token"} {
 		config := filepath.Join(t.TempDir(), "relay.yaml")
 		text := "version: 2\ntable: {schema: public, name: outbox}\nordering: {mode: None}\nmapping: {preset: " + preset + "}\n"
 		require.NoError(t, os.WriteFile(config, []byte(text), 0o600))
 		for _, source := range []string{"--preset=" + preset, "--config=" + config} {
 			printed, err := run(t, "schema", "print", source)
 			require.NoError(t, err)
-			require.Regexp(t, `\n +payload +`+want+`\b`, printed, source)
+			require.Regexp(t, `\n +payload +json\b`, printed, source)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func TestCommandsOnQueueTable(t *testing.T) {
 	}
 	_, err = conn.Exec(t.Context(), "CREATE TABLE old AS TABLE outbox; DROP TABLE outbox")
 	require.NoError(t, err)
-	require.Contains(t, output("schema", "apply", "--uri-file", owner, "--role", "relay"), "CREATE TABLE")
+	require.Contains(t, output("schema", "apply", "--uri-file", owner, "--role", "relay", "--payload", "bytea"), "CREATE TABLE")
 	require.Contains(t, output("schema", "check"), "nothing is wrong")
 	statements := output("schema", "statements")
 	require.Contains(t, statements, "-- == claim ==\n-- Indexes: [\"outbox_shards\"]\n")

@@ -24,7 +24,7 @@ type ProvisionTable struct {
 	OwnerURIFrom *SecretSource `json:"ownerURIFrom,omitempty"`
 
 	// payload is the type of the payload column in a new table: JSON (keeps a document byte
-	// for byte), JSONB, Text or Bytea. Default: JSON, unless the preset has its own type.
+	// for byte), JSONB, Text or Bytea. Default: JSON.
 	// +kubebuilder:validation:Enum=JSON;JSONB;Text;Bytea
 	// +optional
 	Payload string `json:"payload,omitempty"`

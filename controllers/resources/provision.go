@@ -67,7 +67,7 @@ func provisionPod(relay *v1beta1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecA
 	spec := jobPod(relay, fleet, ProvisionContainer)
 	spec.Containers[0].Ports = nil
 	if table := relay.Spec.Provision.Table; table != nil {
-		addTableProvision(spec, table, settings.Preset(relay.Spec.Mapping.Preset))
+		addTableProvision(spec, table)
 	} else if !relay.Spec.Destination.IsProtected() { // With protection, the topic's Job reads the database too.
 		removeVolume(spec, databaseVolume)
 	}
@@ -81,9 +81,9 @@ func provisionPod(relay *v1beta1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecA
 	return spec
 }
 
-func addTableProvision(spec *applycorev1.PodSpecApplyConfiguration, table *v1beta1.ProvisionTable, preset settings.Preset) {
-	// The type is always spelled out, so that it doesn't depend on the image that spec.image pins.
-	c := spec.Containers[0].WithArgs("--create-table", "--payload="+cmp.Or(strings.ToLower(table.Payload), preset.PayloadType()))
+func addTableProvision(spec *applycorev1.PodSpecApplyConfiguration, table *v1beta1.ProvisionTable) {
+	// The type is always spelled out, so that it does not depend on the image that spec.image pins.
+	c := spec.Containers[0].WithArgs("--create-table", "--payload="+cmp.Or(strings.ToLower(table.Payload), settings.DefaultPayloadType))
 	if table.ExistingRows != "" {
 		c.WithArgs("--existing-rows=" + strings.ToLower(table.ExistingRows))
 	}

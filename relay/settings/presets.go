@@ -49,18 +49,9 @@ var presets = map[Preset]TableMapping{
 // Mapping returns the preset without overrides. It is empty for an unknown preset.
 func (p Preset) Mapping() TableMapping { return presets[p] }
 
-// PayloadType returns the default type of the payload in a new table. It is json, which keeps a
-// document byte for byte, unless the preset has a type of its own.
-func (p Preset) PayloadType() string {
-	switch p {
-	case PresetStatusCodes, PresetDebezium:
-		return "jsonb"
-	case PresetToken:
-		return "text"
-	default:
-		return "json"
-	}
-}
+// DefaultPayloadType is the type of the payload in a new table, with any preset. It keeps a document
+// byte for byte, and takes it as a string, whereas bytea would interpret its backslashes.
+const DefaultPayloadType = "json"
 
 // LookupPreset returns the preset of that name.
 func LookupPreset(name string) (TableMapping, bool) {

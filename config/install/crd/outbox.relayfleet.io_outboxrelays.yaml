@@ -5669,8 +5669,7 @@ spec:
                       payload:
                         description: 'payload is the type of the payload column in
                           a new table: JSON (keeps a document byte for byte), JSONB,
-                          Text or Bytea. Default: JSON, unless the preset has its
-                          own type.'
+                          Text or Bytea. Default: JSON.'
                         enum:
                         - JSON
                         - JSONB

@@ -41,7 +41,7 @@ type Changes struct {
 	// the same DDL.
 	Warn func(report.Publication)
 	// Payload is the type of the payload in a table that is created: json, jsonb, text or bytea.
-	// Unset: the preset's PayloadType.
+	// Unset: settings.DefaultPayloadType.
 	Payload string
 	// OwnSchema puts missing relayfleet_* tables into a schema of their own, if the role may create
 	// them there.
@@ -169,7 +169,7 @@ func createTable(o facts.Outbox, payload string, sequence outbox.Table, webRoles
 	if sequence.Name != o.Table.Name+identitySuffix(o) { // PostgreSQL would choose another name than the grants have.
 		identity += " (SEQUENCE NAME " + sequence.SQL() + ")"
 	}
-	payload = cmp.Or(payload, settings.Preset(o.Use.Preset).PayloadType())
+	payload = cmp.Or(payload, settings.DefaultPayloadType)
 	var text strings.Builder
 	values := facts.Fragments{"Table": o.Table.SQL(), "Payload": payload, "Identity": identity}
 	text.WriteString(withoutWebAccess(renderFile(strings.ToLower(o.Use.Preset)+".sql", values), o.Table, webRoles))

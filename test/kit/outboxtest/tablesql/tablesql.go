@@ -12,12 +12,17 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// payloadType replaces the default json with bytea, so that tests can write any bytes.
+// payloadType is the type that existing tables of a preset usually have, or else bytea, so that
+// tests can write any bytes.
 func payloadType(preset string) string {
-	if own := settings.Preset(preset).PayloadType(); own != "json" {
-		return own
+	switch settings.Preset(preset) {
+	case settings.PresetStatusCodes, settings.PresetDebezium:
+		return "jsonb"
+	case settings.PresetToken:
+		return "text"
+	default:
+		return "bytea"
 	}
-	return "bytea"
 }
 
 // Print returns a preset's DDL with the indexes and grants for the given use.

@@ -12,7 +12,7 @@ type ProvisionTableApplyConfiguration struct {
 	// relays' login, which then owns the table.
 	OwnerURIFrom *SecretSourceApplyConfiguration `json:"ownerURIFrom,omitempty"`
 	// payload is the type of the payload column in a new table: JSON (keeps a document byte
-	// for byte), JSONB, Text or Bytea. Default: JSON, unless the preset has its own type.
+	// for byte), JSONB, Text or Bytea. Default: JSON.
 	Payload *string `json:"payload,omitempty"`
 	// existingRows decides what happens to existing rows when relays first claim a table by
 	// shard. Publish sends them, and Skip marks them as published. Default: if the rows may have
