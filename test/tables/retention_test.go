@@ -14,7 +14,7 @@ const (
 	// applicationLog has a row of history, with a column that no record carries.
 	applicationLog = "CREATE TABLE outbox (" + eventColumns + ", key text, actor_user_id integer);" +
 		"INSERT INTO outbox (key, payload, actor_user_id) VALUES ('k', 'old', 7)"
-	asksForRetention = "set retention.policy"
+	asksForRetention = "so set retention.policy"
 )
 
 func (u *user) rowCount() int { return database.Query[int](u.t, u.db, "SELECT count(*) FROM outbox") }
@@ -72,6 +72,8 @@ func testRetentionIsAskedIfRowsAreHidden(u *user) {
 		assert.Contains(u.t, said, asksForRetention, hiding)
 		assert.Empty(u.t, statementLines(said), hiding)
 	}
+	u.sql("TRUNCATE outbox; REVOKE ALL ON outbox FROM " + u.role)
+	assert.NotContains(u.t, u.refused(asRole), asksForRetention)
 }
 
 // An empty table needs no answer, and neither does its repair once relays have served it.

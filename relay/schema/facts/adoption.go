@@ -2,6 +2,7 @@ package facts
 
 import (
 	"context"
+	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -79,7 +80,8 @@ func ReadRetentionNeed(ctx context.Context, db *Session, f Facts) (Facts, error)
 	}
 	hasRows, err := HasRow(ctx, db, f, "true")
 	mayHideRows := err != nil || len(f.Restrictions) > 0 // The role lacks SELECT, or row security applies.
-	f.NeedsRetentionPolicy = hasRows || mayHideRows
+	hasPages := slices.ContainsFunc(f.Leaves, func(l Leaf) bool { return l.Pages > 0 })
+	f.NeedsRetentionPolicy = hasRows || (mayHideRows && hasPages)
 	return f, UnlessDenied(err)
 }
 
