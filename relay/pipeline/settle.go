@@ -85,19 +85,29 @@ func (p *Pipeline) releaseEvents(workCtx context.Context, leased *leasedBatch, e
 
 // writeWithRetry retries do for each part until it succeeds or the lease ends. Giving up is safe:
 // the rows stay in the table.
+//
+// A timeout limits the size of all remaining writes, because a few more timeouts would use up the
+// lease before any row is recorded. So would hundreds of tiny writes, so the limit rises again.
 func (p *Pipeline) writeWithRetry(
 	workCtx context.Context, leased *leasedBatch, parts [][]int, do func(ctx context.Context, events []int) (Settled, error),
 ) (failed []int) {
 	ctx, cancel := settleContext(workCtx, leased.leaseEnd())
 	defer cancel()
+	var limit job.RowLimit
 	wait := firstSettleWait
 	for len(parts) > 0 {
-		begin := time.Now()
+		if size := limit.Of(len(parts[0])); size < len(parts[0]) {
+			parts = slices.Replace(parts, 0, 1, parts[0][:size], parts[0][size:])
+		}
+		begin, rows := time.Now(), len(parts[0])
 		done, err := do(ctx, parts[0])
 		if err == nil {
 			done.Batch, done.Took = leased.batch, time.Since(begin)
 			p.observe(done)
 			parts, wait = parts[1:], firstSettleWait
+			if !endsSoon(parts, rows, done.Took) { // Otherwise a larger write would risk a timeout for nothing.
+				limit.Succeeded(rows, done.Took)
+			}
 			continue
 		}
 		// The relay's own timeout is not a database failure.
@@ -111,21 +121,28 @@ func (p *Pipeline) writeWithRetry(
 		}
 		wait = min(2*wait, maxSettleWait)
 		if cause := p.config.Diagnose(Database, err); cause.Splittable {
-			hasTimedOut := cause.Overload || errors.Is(err, context.DeadlineExceeded)
-			parts = p.split(leased.batch.Events, parts, hasTimedOut)
+			parts = p.split(leased.batch.Events, parts)
+			if cause.Overload || errors.Is(err, context.DeadlineExceeded) {
+				limit.TimedOut(rows)
+			}
 		}
 	}
 	return nil
 }
 
-// settleParts is the number of parts into which a failed settle is split. The parts are small
-// enough for a busy database, and three splits isolate one row among 500.
-const settleParts = 8
+// endsSoon reports whether the parts need no longer than one quick write, at the pace of a write
+// that has taken this long for so many rows.
+func endsSoon(parts [][]int, rows int, took time.Duration) bool {
+	left := 0
+	for _, part := range parts {
+		left += len(part)
+	}
+	return time.Duration(left)*took < time.Duration(rows)*job.QuickWrite
+}
 
 // split divides the first part, which has failed, so that one locked row does not block the others.
-// A single failed event moves to the end. A timeout divides the other parts too, because a few more
-// timeouts would use up the lease before any row is recorded.
-func (p *Pipeline) split(events []event.Event, parts [][]int, hasTimedOut bool) [][]int {
+// A single failed event moves to the end.
+func (p *Pipeline) split(events []event.Event, parts [][]int) [][]int {
 	failed, others := parts[0], slices.Clip(parts[1:])
 	if len(failed) == 1 {
 		if p.config.Ordered && events[failed[0]].OrderKey() != nil {
@@ -133,15 +150,7 @@ func (p *Pipeline) split(events []event.Event, parts [][]int, hasTimedOut bool) 
 		}
 		return append(others, failed)
 	}
-	size := (len(failed) + settleParts - 1) / settleParts
-	divided := slices.Collect(slices.Chunk(failed, size))
-	if hasTimedOut {
-		var smaller [][]int
-		for _, part := range others {
-			smaller = slices.AppendSeq(smaller, slices.Chunk(part, size))
-		}
-		others = smaller
-	}
+	divided := slices.Collect(slices.Chunk(failed, job.Fraction(len(failed))))
 	if p.config.Ordered {
 		return append(divided, others...)
 	}

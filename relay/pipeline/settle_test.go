@@ -3,6 +3,8 @@ package pipeline
 import (
 	"context"
 	"errors"
+	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -101,8 +103,73 @@ func TestTimeoutDividesAllPartsOfASettle(t *testing.T) {
 			time.Sleep(12 * time.Second)
 			sent, _, _, _ := f.store.snapshot()
 			require.Len(t, sent, 500, "two timeouts are enough")
+			if ordered { // A crash between two parts must not leave an event whose successors are recorded.
+				for i, id := range sent {
+					require.Equal(t, strconv.Itoa(i), id)
+				}
+			}
 		})
 	}
+}
+
+// spellOfTimeouts lets the first settles time out whatever their size. Each later one takes a round
+// trip, and perRow for each row.
+type spellOfTimeouts struct {
+	*fakeStore
+	timeouts []time.Duration
+	perRow   time.Duration
+	calls    int
+}
+
+func (s *spellOfTimeouts) Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.RowCounts, error) {
+	s.calls++
+	if s.calls <= len(s.timeouts) {
+		time.Sleep(s.timeouts[s.calls-1])
+		return event.RowCounts{}, errors.Join(&fakeError{problem.Problem{Code: problem.Unreachable, Splittable: true}}, context.DeadlineExceeded)
+	}
+	rows := len(indexes(settlements, func(s event.Settlement) bool { return s.Action != event.Leave }))
+	time.Sleep(30*time.Millisecond + time.Duration(rows)*s.perRow)
+	return s.fakeStore.Settle(ctx, b, settlements)
+}
+
+func TestSettleGrowsAgainAfterQuickSuccesses(t *testing.T) {
+	const statement, response = 5 * time.Second, 10 * time.Second
+	for name, spell := range map[string]spellOfTimeouts{
+		"statements time out": {timeouts: slices.Repeat([]time.Duration{statement}, 4)},
+		"the path is silent":  {timeouts: []time.Duration{response, statement, statement, statement}},
+		"rows stay slow":      {timeouts: []time.Duration{statement}, perRow: 40 * time.Millisecond},
+	} {
+		for _, ordered := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				f, store, slowest := newFixture(500), spell, time.Duration(0)
+				store.fakeStore, f.store.keys = f.store, 10
+				f.withWorkers(1, func(c *Config) {
+					c.Store, c.BatchSize, c.Ordered = &store, 500, ordered
+					on(c, func(n Settled) { slowest = max(slowest, n.Took) })
+				})
+				stop := f.start(t)
+				time.Sleep(f.store.lease - time.Second)
+				sent, _, _, _ := f.store.snapshot()
+				stop()
+				require.Len(t, sent, 500, name)
+				require.Less(t, slowest, statement, name)
+				require.True(t, !ordered || isInOrderByKey(sent, f.store.keys), name)
+			})
+		}
+	}
+}
+
+// isInOrderByKey reports whether the ids of each of the fake store's keys rise.
+func isInOrderByKey(ids []string, keys int) bool {
+	latest := map[int]int{}
+	for _, text := range ids {
+		id, err := strconv.Atoi(text)
+		if err != nil || id < latest[id%keys] {
+			return false
+		}
+		latest[id%keys] = id
+	}
+	return true
 }
 
 func TestSettleAfterStallCountsStaleRows(t *testing.T) {

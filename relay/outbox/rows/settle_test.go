@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // hasLockWaiter reports whether a session of this database waits for a lock.
@@ -102,6 +103,8 @@ func TestErrorsThatSmallerBatchesMayAvoid(t *testing.T) {
 		"57014": true,  // statement timeout
 		"23514": true,  // check violation
 		"MY001": true,  // a trigger's custom code
+		"53200": true,  // out of memory, or of room for locks
+		"53100": false, // disk full
 		"53300": false, // too many connections
 		"57P01": false, // the server is shutting down
 		"42P01": false, // there is no such table
@@ -112,6 +115,14 @@ func TestErrorsThatSmallerBatchesMayAvoid(t *testing.T) {
 	}
 	require.True(t, sqlstore.SmallerBatchMayWork(context.DeadlineExceeded))
 	require.False(t, sqlstore.SmallerBatchMayWork(context.Canceled))
+
+	silent := testnet.NewFakeServer(t)
+	silent.Handle(testnet.Discard)
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	defer cancel()
+	_, err := pgconn.Connect(ctx, "postgres://relay@"+silent.Address()+"/shop?sslmode=disable")
+	require.ErrorIs(t, err, context.DeadlineExceeded)
+	require.False(t, sqlstore.SmallerBatchMayWork(postgres.Classify(err)), "a timeout while connecting")
 }
 
 func TestLostOwnershipAllowsOnlySettles(t *testing.T) {

@@ -94,14 +94,20 @@ var transientCodes = []string{"08", "25", "40", "53", "55P03", "57", "58"}
 
 // SmallerBatchMayWork says whether one row, or the size of the batch, may have caused a settle or
 // release to fail. That includes the relay's own timeout, because the server's timeout covers
-// neither a transaction of several statements nor the deferred triggers of a commit.
+// neither a transaction of several statements nor the deferred triggers of a commit. It excludes
+// the errors whose details name another cause, such as a full disk or a step of connecting.
 func SmallerBatchMayWork(err error) bool {
 	const tooManyConnections = "53300"
-	server, ok := errors.AsType[*pgconn.PgError](err)
-	if !ok {
+	cause := postgres.Classify(err)
+	server, isFromServer := errors.AsType[*pgconn.PgError](err)
+	switch {
+	case len(cause.Details) > 0:
+		return false
+	case isFromServer:
+		return server.Code != tooManyConnections && cause.Code == problem.DatabaseFailed
+	default:
 		return errors.Is(err, context.DeadlineExceeded)
 	}
-	return server.Code != tooManyConnections && postgres.Classify(err).Code == problem.DatabaseFailed
 }
 
 // maxReason bounds what is kept of a reason, in bytes.
