@@ -129,21 +129,8 @@ func (r *Relay) watchBroker(ctx context.Context) {
 	}
 }
 
-// withBrokerTimeout limits a check of the broker. It asks for the extra time only when the usual
-// time is over, because a starting relay learns during a check that connecting is slow.
-func withBrokerTimeout(ctx context.Context, extra func() time.Duration) (context.Context, context.CancelFunc) {
-	ctx, stop := context.WithTimeout(ctx, pipeline.BrokerProbeTimeout) // Probe needs a deadline.
-	ctx, cancel := context.WithCancelCause(ctx)
-	go func() {
-		if job.SleepExactly(ctx, askBrokerTimeout) == nil && job.SleepExactly(ctx, extra()) == nil {
-			cancel(context.DeadlineExceeded)
-		}
-	}()
-	return ctx, func() { cancel(nil); stop() }
-}
-
 func (r *Relay) askBroker(ctx context.Context) error {
-	ctx, cancel := withBrokerTimeout(ctx, r.producers[r.workers()].ExtraConnectTime)
+	ctx, cancel := r.producers[r.workers()].WithTimeout(ctx, askBrokerTimeout)
 	defer cancel()
 	if r.settings.Topic != "" { // Without a topic, each probe would use up a producer id.
 		if err := r.producers[r.workers()].Probe(ctx); err != nil {

@@ -123,7 +123,7 @@ func (r *Relay) lookForOtherFleet(ctx context.Context, isOwner bool) {
 // updates relayfleet_destination, so that destination.protect takes effect before the first event
 // is published.
 func (r *Relay) checkBroker(ctx context.Context) error {
-	ctx, cancel := withBrokerTimeout(ctx, r.producers[r.workers()].ExtraConnectTime)
+	ctx, cancel := r.producers[r.workers()].WithTimeout(ctx, askBrokerTimeout)
 	defer cancel()
 	if err := r.producers[r.workers()].Probe(ctx); err != nil {
 		return err

@@ -32,7 +32,8 @@ type records struct {
 type record struct {
 	workedAt time.Time
 	isSilent bool
-	isSlow   bool
+	// slowAt is zero unless the latest lookup or handshake was slow.
+	slowAt time.Time
 }
 
 // recordsByHosts lets all pools and producers of the process share what they learn. A changed list
@@ -91,21 +92,26 @@ func (h History) TimedOut(address, host string) {
 	}
 }
 
-// SetSlow records whether the latest lookup of a host, or handshake with an address, was slow. Only
-// one that has succeeded counts.
+// SetSlow records whether the lookup of a host, or the handshake with an address, is slow now.
 func (h History) SetSlow(address string, isSlow bool) {
-	h.update(address, func(r *record) { r.isSlow = isSlow })
+	h.update(address, func(r *record) {
+		r.slowAt = time.Time{}
+		if isSlow {
+			r.slowAt = time.Now()
+		}
+	})
 }
 
-// IsSlow returns what SetSlow has recorded.
-func (h History) IsSlow(address string) bool { return h.get(address).isSlow }
+// IsSlow returns what SetSlow has recorded, however long ago that was.
+func (h History) IsSlow(address string) bool { return !h.get(address).slowAt.IsZero() }
 
-// HasSlow reports whether any host or address is slow.
-func (h History) HasSlow() bool {
+// HasSlowSince reports whether any host or address is slow, and was last recorded as such after the
+// given time.
+func (h History) HasSlowSince(since time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, r := range h.byAddress {
-		if r.isSlow {
+		if r.slowAt.After(since) {
 			return true
 		}
 	}

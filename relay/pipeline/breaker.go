@@ -13,9 +13,9 @@ const (
 	maxProbeWait   = 5 * time.Second
 	// probeTimeout keeps an unresponsive server from blocking further checks.
 	probeTimeout = 15 * time.Second
-	// BrokerProbeTimeout leaves time for several slow connections in a row. The broker's check ends
+	// brokerProbeTimeout leaves time for several slow connections in a row. The broker's check ends
 	// sooner by itself unless it has seen that connecting is slow.
-	BrokerProbeTimeout = time.Minute
+	brokerProbeTimeout = time.Minute
 )
 
 // breaker is the circuit breaker of one dependency. It starts tripped. Any failure trips it, and
@@ -128,7 +128,7 @@ func (b *breaker) waitFor(ctx context.Context, healthy bool) error {
 func (b *breaker) probeWhileTripped(ctx context.Context, check Check) {
 	timeout := probeTimeout
 	if b.dependency == Broker {
-		timeout = BrokerProbeTimeout
+		timeout = brokerProbeTimeout
 	}
 	for b.waitTripped(ctx) == nil {
 		wait := b.probeWait()

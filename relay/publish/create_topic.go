@@ -31,7 +31,7 @@ func IsCreationRefused(err error) bool {
 // EnsureTopic creates the fleet's topic if it is missing, and waits some seconds for its leaders.
 // An existing topic needs no permission to create one. The error is a *Problem or a cancellation.
 func (p *Producer) EnsureTopic(ctx context.Context, topic NewTopic) (created wire.Creation, err error) {
-	ctx, cancel := context.WithTimeout(ctx, createTimeout+p.ExtraConnectTime())
+	ctx, cancel := p.WithTimeout(ctx, createTimeout)
 	defer cancel()
 	err = p.Probe(ctx)
 	if found, ok := errors.AsType[*problem.Problem](err); !ok || found.Code != problem.TopicMissing {

@@ -136,10 +136,12 @@ func (p *Producer) deliver(ctx context.Context, owner *Producer, d *delivery, de
 // are reachable and the broker issues producer ids. A refusal of that topic is no error while
 // another topic works. The error is a *Problem or the cause of a cancellation.
 func (p *Producer) Probe(ctx context.Context) error {
-	at, ok := ctx.Deadline()
-	if !ok {
-		at = time.Now().Add(p.timeout())
+	if _, ok := ctx.Deadline(); !ok {
+		var cancel context.CancelFunc
+		ctx, cancel = p.WithTimeout(ctx, p.timeout())
+		defer cancel()
 	}
+	at, _ := ctx.Deadline()
 	deadline := event.NewDeadline(at)
 	bounded, release, err := p.acquire(ctx, deadline)
 	if err != nil {
@@ -224,16 +226,19 @@ func (p *Producer) ConfirmCluster(ctx context.Context, id string) error {
 	return p.connector.ConfirmCluster(ctx, id)
 }
 
-func (p *Producer) timeout() time.Duration {
-	return p.config.RequestTimeout + wire.ResponseMargin + p.ExtraConnectTime()
-}
+func (p *Producer) timeout() time.Duration { return p.config.RequestTimeout + wire.ResponseMargin }
 
-// ExtraConnectTime is what a caller must add to the timeout of a Probe while connecting is slow.
-func (p *Producer) ExtraConnectTime() time.Duration { return p.config.forWire().ExtraConnectTime() }
+// WithTimeout limits a call such as Probe to the usual time, or to more while connecting is slow.
+func (p *Producer) WithTimeout(ctx context.Context, usual time.Duration) (context.Context, context.CancelFunc) {
+	return p.config.forWire().WithTimeout(ctx, usual)
+}
 
 // withClient runs one request on the producer's connections, and opens them first if necessary.
 func (p *Producer) withClient(ctx context.Context, task string, limit time.Duration, ask func(context.Context, *wire.Client) error) error {
-	deadline := event.NewDeadline(time.Now().Add(limit))
+	ctx, cancel := p.WithTimeout(ctx, limit)
+	defer cancel()
+	at, _ := ctx.Deadline()
+	deadline := event.NewDeadline(at)
 	ctx, release, err := p.acquire(ctx, deadline)
 	if err != nil {
 		return wire.ProblemOf(task, err)

@@ -120,7 +120,7 @@ func (c *Credentials) reload(ctx context.Context, interval time.Duration) error 
 
 // test requests metadata on a separate connection. Any response proves that the login works.
 func (c *Credentials) test(ctx context.Context, l *login) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*(c.config.RequestTimeout+ResponseMargin)+c.config.ExtraConnectTime())
+	ctx, cancel := c.config.WithTimeout(ctx, 2*(c.config.RequestTimeout+ResponseMargin))
 	defer cancel()
 	if err := l.prepare(ctx); err != nil {
 		return err

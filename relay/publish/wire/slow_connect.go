@@ -2,6 +2,7 @@ package wire
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/address"
@@ -19,19 +20,26 @@ const (
 	connectionsInARow = 4
 )
 
-// ExtraConnectTime is what a caller must add to the timeout of a call that may have to connect. It
-// is zero unless a lookup or handshake has been slow.
-func (c Config) ExtraConnectTime() time.Duration {
-	if address.HistoryOf(c.BootstrapServers, c.Log).HasSlow() {
-		return connectionsInARow * slowStepTimeout
-	}
-	return 0
+// WithTimeout limits a call that may have to connect. The call gets more than the usual time only
+// if a slow lookup or handshake has run during it, so an address that is no longer dialed prolongs
+// nothing. The context's deadline is the later of the two ends, and its cause shows a timeout.
+func (c Config) WithTimeout(ctx context.Context, usual time.Duration) (context.Context, context.CancelFunc) {
+	since := time.Now().Add(-slowStepTimeout) // The call may wait for a step that began before it.
+	ctx, stop := context.WithTimeout(ctx, usual+connectionsInARow*slowStepTimeout)
+	ctx, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(usual, func() {
+		if !address.HistoryOf(c.BootstrapServers, c.Log).HasSlowSince(since) {
+			cancel(context.DeadlineExceeded)
+		}
+	})
+	return ctx, func() { timer.Stop(); cancel(nil); stop() }
 }
 
 // runSlowStep runs the lookup of a host or the handshake with an address, whose name is subject.
 // After a timeout, it calls repeat in the background with a dialer that waits longer.
 func (d *dialer) runSlowStep(subject string, step func(context.Context) error, repeat func(*dialer)) error {
-	timeout, waitsLonger := d.timeout, d.waitsLonger || d.history.IsSlow(subject)
+	wasSlow := d.history.IsSlow(subject)
+	timeout, waitsLonger := d.timeout, d.waitsLonger || wasSlow
 	if waitsLonger {
 		timeout = max(timeout, slowStepTimeout)
 	}
@@ -40,11 +48,16 @@ func (d *dialer) runSlowStep(subject string, step func(context.Context) error, r
 		return err
 	}
 	defer end()
+	if wasSlow { // The caller's usual time may end before this step does.
+		d.history.SetSlow(subject, true)
+	}
 	began := time.Now()
 	err = step(ctx)
 	switch {
 	case err == nil: // Half the timeout leaves room for the next attempt to be slower.
 		d.history.SetSlow(subject, time.Since(began) > d.timeout/2)
+	case wasSlow && !errors.Is(ctx.Err(), context.Canceled): // More time has not helped.
+		d.history.SetSlow(subject, false)
 	case !waitsLonger && isTimeout(err):
 		own := d.detached()
 		own.waitsLonger = true
