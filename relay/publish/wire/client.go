@@ -157,7 +157,7 @@ type Client struct {
 	generation atomic.Int64
 	// loginTime is the time.Duration that source took to answer on a new connection.
 	loginTime atomic.Int64
-	// limitsUnavailable is set if DescribeConfigs has failed, or would be denied.
+	// limitsUnavailable is set if DescribeConfigs has failed on a connection, or would be denied.
 	limitsUnavailable atomic.Bool
 	// isSeeded is set once sarama may know other servers than the configured ones.
 	isSeeded atomic.Bool

@@ -172,7 +172,7 @@ func (c *Client) setLimits(ctx context.Context, topics map[string]*Topic) {
 	}
 	names := slices.Sorted(maps.Keys(topics))
 	limits, err := c.TopicSetting(ctx, "max.message.bytes", names...)
-	c.limitsUnavailable.Store(err != nil || len(limits) == 0)
+	c.limitsUnavailable.Store(len(limits) == 0 && !IsDialError(err)) // A broker that is down has refused nothing.
 	for name, t := range topics {
 		if limit, err := strconv.Atoi(limits[name]); err == nil && limit > 0 {
 			t.Limit = limit
