@@ -15,7 +15,7 @@ import (
 func (c Config) explainAlerts(parsed *pgx.ConnConfig, files secret.TLSFiles) {
 	client, build := files.Client("database.tls"), parsed.BuildFrontend
 	if c.URLDecidesTLS() {
-		client = files.Client("the URL's sslcert")
+		client = files.Client("the parameter sslcert")
 	}
 	parsed.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
 		streams := alertStreams{r, w, client}

@@ -122,7 +122,7 @@ func (c Config) readCredentials() (credentials, error) {
 	var files secret.Reader
 	found := credentials{uri: uri, tls: files.ReadTLS("database.tls", c.TLS)}
 	if c.URLDecidesTLS() { // The driver reads these files itself. They are read here to notice a rotation.
-		found.tls = files.ReadNamedTLS(filesInURL(uri), "the URL's sslrootcert", "the URL's sslcert", "the URL's sslkey")
+		found.tls = files.ReadNamedTLS(tlsParametersOf(uri).files(), "sslrootcert", "sslcert", "sslkey")
 	}
 	return found, secretProblem(files.Err())
 }

@@ -6,12 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/jackc/pgservicefile"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -20,43 +17,6 @@ import (
 // This file holds the one default in which a URL from the command line differs from psql. Without
 // an sslmode, psql accepts any certificate and falls back to plain text, so whoever answers at the
 // address can ask for the password. We use verify-full instead, except on the user's own machine.
-
-// hasChosenTLSMode says whether the URL, PGSSLMODE or the service in PGSERVICE sets an sslmode.
-func hasChosenTLSMode(parameters []parameter) bool {
-	return slices.ContainsFunc(parameters, parameter.choosesTLSMode) || environmentSSLMode() != ""
-}
-
-func (p parameter) choosesTLSMode() bool {
-	return p.name == "sslmode" || (p.name == "ssl" && p.value == "true")
-}
-
-// environmentSSLMode returns the sslmode that applies if the URL has none. It repeats the driver's
-// lookup, whose result does not show whether prefer was chosen or is the driver's default.
-func environmentSSLMode() string {
-	if mode, isSet := serviceSettings()["sslmode"]; isSet {
-		return mode
-	}
-	return os.Getenv("PGSSLMODE")
-}
-
-// serviceSettings returns the settings of the service in PGSERVICE. It returns nil if there is none
-// or it cannot be read, which the driver reports.
-func serviceSettings() map[string]string {
-	name := os.Getenv("PGSERVICE")
-	if name == "" {
-		return nil
-	}
-	home, _ := os.UserHomeDir()
-	file, err := pgservicefile.ReadServicefile(cmp.Or(os.Getenv("PGSERVICEFILE"), filepath.Join(home, ".pg_service.conf")))
-	if err != nil {
-		return nil
-	}
-	service, err := file.GetService(name)
-	if err != nil {
-		return nil
-	}
-	return service.Settings
-}
 
 // verifyRemoteHosts changes the driver's default to verify-full for each host that is not local.
 // It works on the parsed hosts, because an sslmode in the URL would apply to all of them.
@@ -71,6 +31,9 @@ func verifyRemoteHosts(config *pgconn.Config) {
 			try.TLSConfig.InsecureSkipVerify, try.TLSConfig.ServerName = false, try.Host
 			tries = append(tries, try)
 		}
+	}
+	if len(tries) == 0 { // The driver has found sslmode=disable, as in a service file that has just changed.
+		return
 	}
 	config.Host, config.Port, config.TLSConfig, config.Fallbacks = tries[0].Host, tries[0].Port, tries[0].TLSConfig, tries[1:]
 }
@@ -89,7 +52,7 @@ func (c Config) explainDefaultTLS(p *problem.Problem, err error) *problem.Proble
 		return p
 	}
 	uri, _ := c.loadURI() // Open has checked the URL.
-	if _, parameters, _ := splitURI(uri); hasChosenTLSMode(parameters) {
+	if tlsParametersOf(uri)["sslmode"] != "" {
 		return p
 	}
 	const unverified = ", or only sslmode=require to encrypt without verifying the server"

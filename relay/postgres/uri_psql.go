@@ -36,13 +36,17 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	}
 	// The base is parsed alone first, so that a later error is about a parameter and cannot quote the
 	// password.
-	login, err := parseURI(base+"?sslmode=disable&sslnegotiation=postgres", nil)
+	login, err := parseURI(base+"?sslmode=disable&sslrootcert=&sslnegotiation=postgres", nil)
 	if err != nil {
 		return nil, errURI
 	}
 	pairs, err := c.psqlPairs(parameters, login.Password)
 	if err != nil {
 		return nil, err
+	}
+	effective := tlsParametersOf(found.uri)
+	if effective.disablesTLS() { // The driver would read the CA file even though TLS is off.
+		pairs = append(pairs, "sslrootcert=")
 	}
 	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), nil)
 	if cause := errors.Unwrap(err); cause != nil {
@@ -60,7 +64,7 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	if err != nil || !hasPlausibleNames(parsed) {
 		return nil, errURI
 	}
-	if !hasChosenTLSMode(parameters) {
+	if effective["sslmode"] == "" {
 		verifyRemoteHosts(&parsed.Config)
 	}
 	return parsed, nil
@@ -72,40 +76,17 @@ func (c Config) psqlPairs(parameters []parameter, password string) (pairs []stri
 	for i, p := range parameters {
 		remedy := c.parameterRemedy(p, settings.TLSDisable)
 		switch {
-		case p.name == "sslrootcert" && p.value != "system" && disablesTLS(parameters):
-			// The CA file is left out, because the driver would read it even though TLS is off.
 		case slices.Contains(psqlKeys, p.name):
 			pairs = append(pairs, p.raw)
 		case remedy != "":
 			return nil, refuseParameter(p.printableName(i, password), remedy)
 		case slices.Contains(driverKeys, p.name) && !p.isValidForDriver():
 			return nil, refuseParameter(p.name, invalidValue)
-		case slices.Contains(driverKeys, p.name) || p.choosesTLSMode():
+		case slices.Contains(driverKeys, p.name), p.name == "sslmode", p.name == "ssl" && p.value == "true":
 			pairs = append(pairs, p.raw)
 		}
 	}
 	return pairs, nil
-}
-
-func disablesTLS(parameters []parameter) bool {
-	return slices.ContainsFunc(parameters, func(p parameter) bool { return p.name == "sslmode" && p.value == "disable" })
-}
-
-// filesInURL returns the certificate files that a URL uses.
-func filesInURL(url string) (files settings.TLS) {
-	_, parameters, _ := splitURI(url) // parseAsPsql reports the error.
-	for _, p := range parameters {
-		switch {
-		case disablesTLS(parameters):
-		case p.name == "sslrootcert" && p.value != "system":
-			files.CAFile = p.value
-		case p.name == "sslcert":
-			files.CertificateFile = p.value
-		case p.name == "sslkey":
-			files.PrivateKeyFile = p.value
-		}
-	}
-	return files
 }
 
 // triesOf returns the errors of a failed connection, at least one. With sslmode prefer the driver

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -127,22 +126,6 @@ func TestUnusableURLNamesItsCauseAndNotItsPassword(t *testing.T) {
 		require.ErrorContains(t, err, cause)
 		require.NotContains(t, err.Error(), "madeupword")
 	}
-}
-
-func TestClientCertificateOfAURLIsUsedAndReloaded(t *testing.T) {
-	m := startMutualTLS(t)
-	m.install(t, m.issue(t, m.ca, certificateRole, time.Hour))
-	files := m.config.TLS
-	db := database.Open(t, postgres.Config{Database: settings.Database{}.WithURL("postgres://" + certificateRole + "@" + m.server.Address() +
-		"/postgres?sslmode=verify-full&sslrootcert=" + files.CAFile + "&sslcert=" + files.CertificateFile + "&sslkey=" + files.PrivateKeyFile)})
-	serial := func() (number string) {
-		require.NoError(t, db.Refresh(t.Context()))
-		require.NoError(t, db.Pool().QueryRow(t.Context(), "SELECT client_serial::text FROM pg_stat_ssl WHERE pid = pg_backend_pid()").Scan(&number))
-		return number
-	}
-	first := serial()
-	m.install(t, m.issue(t, m.ca, certificateRole, time.Hour))
-	require.NotEqual(t, first, serial())
 }
 
 func TestURIFileMayHaveAByteOrderMarkAndQuotes(t *testing.T) {

@@ -1,0 +1,120 @@
+package postgres
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+
+	"github.com/jackc/pgservicefile"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// This file finds the TLS parameters that the driver applies to a URL from the command line. It
+// repeats the driver's lookup, whose result shows neither the files that it has read, nor whether
+// sslmode prefer was chosen or is its default.
+
+// tlsParameters has the values of connection parameters by name. An empty value means none.
+type tlsParameters map[string]string
+
+// tlsParametersOf takes each parameter from the first place that has it: the URL, the service in
+// PGSERVICE, its PG variable, or the user's default files.
+func tlsParametersOf(url string) tlsParameters {
+	folder, serviceFile := defaultPaths(runtime.GOOS)
+	found := defaultCertificates(folder)
+	for name, variable := range map[string]string{
+		"sslmode": "PGSSLMODE", "sslrootcert": "PGSSLROOTCERT", "sslcert": "PGSSLCERT", "sslkey": "PGSSLKEY", "sslcertmode": "PGSSLCERTMODE",
+	} {
+		found[name] = cmp.Or(os.Getenv(variable), found[name])
+	}
+	maps.Copy(found, serviceParameters(cmp.Or(os.Getenv("PGSERVICEFILE"), serviceFile)))
+	_, parameters, _ := splitURI(url) // parseAsPsql reports the error.
+	for _, p := range parameters {
+		if p.name == "ssl" && p.value == "true" {
+			p.name, p.value = "sslmode", "require"
+		}
+		found[p.name] = p.value
+	}
+	return found
+}
+
+// disablesTLS says whether TLS is off. With sslrootcert=system the driver ignores sslmode.
+func (t tlsParameters) disablesTLS() bool {
+	return t["sslmode"] == "disable" && t["sslrootcert"] != "system"
+}
+
+// files returns the certificate files that a connection uses.
+func (t tlsParameters) files() (files settings.TLS) {
+	if t.disablesTLS() {
+		return files
+	}
+	if t["sslrootcert"] != "system" {
+		files.CAFile = t["sslrootcert"]
+	}
+	if t["sslcertmode"] != "disable" {
+		files.CertificateFile, files.PrivateKeyFile = t["sslcert"], t["sslkey"]
+	}
+	return files
+}
+
+// defaultPaths returns the folder of the user's certificates and the service file on an operating
+// system. Each is empty if the environment does not say where it is.
+func defaultPaths(system string) (folder, serviceFile string) {
+	home, _ := os.UserHomeDir()
+	serviceFile = inFolder(home, ".pg_service.conf")
+	if system != "windows" {
+		return inFolder(home, ".postgresql"), serviceFile
+	}
+	folder = inFolder(os.Getenv("APPDATA"), "postgresql")
+	if preferred := inFolder(folder, ".pg_service.conf"); exists(preferred) {
+		return folder, preferred
+	}
+	return folder, serviceFile
+}
+
+// defaultCertificates returns the files in folder that apply without being named. A client
+// certificate and its key only count together.
+func defaultCertificates(folder string) tlsParameters {
+	found := tlsParameters{}
+	if ca := inFolder(folder, "root.crt"); exists(ca) {
+		found["sslrootcert"] = ca
+	}
+	certificate, key := inFolder(folder, "postgresql.crt"), inFolder(folder, "postgresql.key")
+	if exists(certificate) && exists(key) {
+		found["sslcert"], found["sslkey"] = certificate, key
+	}
+	return found
+}
+
+// serviceParameters returns the parameters of the service in PGSERVICE. It returns nil if there is
+// none or it cannot be read, which the driver reports.
+func serviceParameters(path string) map[string]string {
+	name := os.Getenv("PGSERVICE")
+	if name == "" {
+		return nil
+	}
+	file, err := pgservicefile.ReadServicefile(path)
+	if err != nil {
+		return nil
+	}
+	service, err := file.GetService(name)
+	if err != nil {
+		return nil
+	}
+	return service.Settings
+}
+
+// inFolder returns "" for an unknown folder, so that nothing is read from the working directory.
+func inFolder(folder, name string) string {
+	if folder == "" {
+		return ""
+	}
+	return filepath.Join(folder, name)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
