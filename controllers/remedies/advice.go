@@ -120,7 +120,8 @@ func databaseRefusesLogin(spec *v1beta1.OutboxRelaySpec, _ []string) string {
 			"that the user has rds_iam, and that the role may rds-db:connect as that user"
 	}
 	objects, _ := lookupSources(databaseSources(spec), []string{problem.DetailURI, problem.DetailUsername, problem.DetailPassword})
-	return "the database refuses user or password: correct them in " + strings.Join(objects, " and ")
+	return "the database refuses user or password: correct them in " + strings.Join(objects, " and ") +
+		", or extend the role's VALID UNTIL if the password has expired"
 }
 
 func shardsNeedSession(spec *v1beta1.OutboxRelaySpec, _ []string) string {

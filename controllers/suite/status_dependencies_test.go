@@ -42,7 +42,7 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"wrong password": {
 			databaseProblem(problem.AuthenticationFailed), v1beta1.ConditionDatabaseReachable,
 			"DatabaseAuthenticationFailed",
-			`the database refuses user or password: correct them in Secret "orders-db-app" with key "uri"`,
+			`the database refuses user or password: correct them in Secret "orders-db-app" with key "uri", or extend the role's VALID UNTIL if the password has expired`,
 			"DatabaseAuthenticationFailed", status.InProgressStatus,
 		},
 		"unreachable database": {

@@ -47,7 +47,9 @@ func connectionProblem(furthest, err error) *problem.Problem {
 	}
 	if code == problem.AuthenticationFailed { // It has no detail, because the operator's advice depends on the kind of login.
 		const origin = "user and password come from the connection URI, the database settings or a cloud identity"
-		return &problem.Problem{Code: code, Err: fmt.Errorf("%w (the login is refused; %s)", err, origin)}
+		// PostgreSQL answers an expired password just like a wrong one, and says which only in its log.
+		const expiry = "a correct password is refused too once the role's VALID UNTIL has passed"
+		return &problem.Problem{Code: code, Err: fmt.Errorf("%w (the login is refused; %s; %s)", err, origin, expiry)}
 	}
 	if code == problem.DatabaseMissing {
 		return &problem.Problem{Code: code, Err: fmt.Errorf("%w (%s)", err, settingNames.Replace(problem.Database.Row(code).Message))}

@@ -105,6 +105,7 @@ func TestRefusedLoginNamesItsCause(t *testing.T) {
 	require.NoError(t, err)
 	defer super.Close(t.Context())
 	database.Exec(t, super, "CREATE ROLE locked PASSWORD 'madeupword'; CREATE ROLE limited LOGIN PASSWORD 'madeupword' CONNECTION LIMIT 0")
+	database.Exec(t, super, "CREATE ROLE expired LOGIN PASSWORD 'madeupword' VALID UNTIL '2020-01-01'")
 	for _, c := range []struct {
 		role, mode          string
 		code                problem.Code
@@ -113,6 +114,7 @@ func TestRefusedLoginNamesItsCause(t *testing.T) {
 		{"rejected", "prefer", problem.AuthenticationFailed, problem.DetailHBA, "add a line"},
 		{"postgres", "disable", problem.AuthenticationFailed, problem.DetailHBAWithoutTLS, "turn on TLS"},
 		{"postgres", "allow", problem.AuthenticationFailed, "", "user and password come from"},
+		{"expired", "require", problem.AuthenticationFailed, "", "VALID UNTIL"},
 		{"locked", "prefer", problem.AuthenticationFailed, problem.DetailNoLogin, "ALTER ROLE"},
 		{"certified", "prefer", problem.AuthenticationFailed, problem.DetailClientCertificateUnsent, "sslcert"},
 		{"limited", "require", problem.DatabaseFailed, problem.DetailConnectionLimit, "max_connections"},
@@ -122,6 +124,9 @@ func TestRefusedLoginNamesItsCause(t *testing.T) {
 			requireStep(t, err, c.code, c.detail, c.explanation)
 		})
 	}
+	database.Exec(t, super, "ALTER ROLE expired VALID UNTIL 'infinity'")
+	_, err = connectByURL(t, settings.Database{}, "postgres://expired:madeupword@"+server.Address()+"/postgres")
+	require.NoError(t, err)
 }
 
 // refusing answers each login with an error.

@@ -52,24 +52,33 @@ func (c Config) explainDefaultTLS(p *problem.Problem, err error) *problem.Proble
 		return p
 	}
 	uri, _ := c.loadURI() // Open has checked the URL.
-	if tlsParametersOf(uri)["sslmode"] != "" {
+	effective := tlsParametersOf(uri)
+	if effective["sslmode"] != "" {
 		return p
 	}
-	const unverified = ", or only sslmode=require to encrypt without verifying the server"
+	// With any CA, sslmode=require still verifies the server, and the system's CAs also override
+	// sslmode=disable. An empty sslrootcert sets a CA aside, wherever it comes from.
+	unverified, unencrypted := "the parameter sslmode=require", "the parameter sslmode=disable"
+	if effective["sslrootcert"] != "" {
+		unverified = "the parameters sslmode=require&sslrootcert= (with an empty value)"
+	}
+	if effective["sslrootcert"] == "system" {
+		unencrypted = "the parameters sslmode=disable&sslrootcert= (with an empty value)"
+	}
+	orUnverified := ", or add " + unverified + " to the end of the URL to encrypt without verifying the server"
 	var advice string
 	switch {
 	case slices.Contains(p.Details, problem.DetailNoTLS):
 		advice = "the database does not offer TLS: turn on ssl in the server, " +
-			"or add the parameter sslmode=disable to the URL if you trust the network"
+			"or add " + unencrypted + " to the end of the URL if you trust the network"
 	case slices.Contains(p.Details, problem.DetailOtherHost), slices.Contains(p.Details, problem.DetailNoSubjectAltName):
 		advice = "the database's certificate does not cover the URL's host: connect by a name that it has, " +
-			"or add the parameters sslmode=verify-ca&sslrootcert=FILE to the URL, with the file of your own CA" + unverified
+			"or add the parameters sslmode=verify-ca&sslrootcert=FILE to the URL, with the file of your own CA" + orUnverified
 	case slices.Contains(p.Details, problem.DetailServerExpired):
-		advice = "the database's certificate or its CA has expired, or is not yet valid: renew it, " +
-			"or add the parameter sslmode=require to the URL to encrypt without verifying the server"
+		advice = "the database's certificate or its CA has expired, or is not yet valid: renew it" + orUnverified
 	case is[*tls.CertificateVerificationError](err):
 		advice = "the database's certificate is not trusted: " +
-			"add the parameter sslrootcert=FILE to the URL, with the file of its CA" + unverified
+			"add the parameter sslrootcert=FILE to the URL, with the file of its CA" + orUnverified
 	default:
 		return p
 	}

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"net"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
@@ -119,6 +122,56 @@ func TestURLIsVerifiedUnlessItChoosesAMode(t *testing.T) {
 			if c.want != passwordArrived {
 				requireCode(t, problem.TLSFailed, err)
 			}
+		})
+	}
+}
+
+func TestAdviceToSkipVerificationWorks(t *testing.T) {
+	ca, err := authority.New("own")
+	require.NoError(t, err)
+	pair, err := ca.Issue(authority.Request{Hosts: []string{remoteHost}, Lifetime: -time.Minute})
+	require.NoError(t, err)
+	expired := pgserver.StartForTest(t, pgserver.Options{NotDurable: true})
+	write(t, filepath.Join(expired.Dir(), "tls", "server.crt"), pair.Certificate)
+	write(t, filepath.Join(expired.Dir(), "tls", "server.key"), pair.Key)
+	super, err := expired.Connect(t.Context(), "postgres")
+	require.NoError(t, err)
+	defer super.Close(t.Context())
+	database.Exec(t, super, "SELECT pg_reload_conf()")
+	require.Eventually(t, func() bool {
+		_, err := connectByURL(t, settings.Database{}, expired.URL("postgres", "postgres"))
+		return err != nil
+	}, 10*time.Second, 10*time.Millisecond)
+	plain := pgserver.StartForTest(t, pgserver.Options{NotDurable: true, WithoutTLS: true})
+	home := t.TempDir()
+	caFile := certificatesIn(t, filepath.Join(home, ".postgresql")).CAFile
+	write(t, caFile, ca.PEM())
+	advised := regexp.MustCompile(`sslmode=(require|disable)\S*`)
+
+	for name, c := range map[string]struct {
+		server                *pgserver.Server
+		query, variable, want string
+	}{
+		"no CA":          {expired, "", "", "has expired"},
+		"CA in the URL":  {expired, "sslrootcert=" + caFile + "&", "", "has expired"},
+		"CA in variable": {expired, "", "PGSSLROOTCERT=" + caFile, "has expired"},
+		"root.crt":       {expired, "", "HOME=" + home, "has expired"},
+		"system":         {expired, "sslrootcert=system&", "", "has expired"},
+		"no TLS":         {plain, "", "HOME=" + home, "does not offer TLS"},
+		"no TLS, system": {plain, "", "PGSSLROOTCERT=system", "does not offer TLS"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if key, value, isSet := strings.Cut(c.variable, "="); isSet {
+				t.Setenv(key, value)
+			}
+			base, _, _ := strings.Cut(c.server.URL("postgres", "postgres"), "?")
+			url := strings.Replace(base, "127.0.0.1", remoteHost, 1) + "?" + c.query
+			_, err := database.Open(t, postgres.Config{Database: settings.Database{}.WithURL(url)}).Connect(t.Context())
+			require.ErrorContains(t, err, c.want)
+
+			encrypted, err := connectByURL(t, settings.Database{}, url+advised.FindString(err.Error()))
+			require.NoError(t, err)
+			require.Equal(t, c.server == expired, encrypted)
 		})
 	}
 }
