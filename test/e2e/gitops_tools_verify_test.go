@@ -51,9 +51,20 @@ func (r gitRepository) git(t *testing.T, args ...string) string {
 // commit replaces the manifests of folders, and tells both tools, as a webhook does.
 func (r gitRepository) commit(t *testing.T, manifests map[string]string) {
 	t.Helper()
+	files := map[string]string{}
 	for folder, text := range manifests {
-		require.NoError(t, os.MkdirAll(filepath.Join(r.dir, folder), 0o700))
-		require.NoError(t, os.WriteFile(filepath.Join(r.dir, folder, "all.yaml"), []byte(text), 0o600))
+		files[folder+"/all.yaml"] = text
+	}
+	r.commitFiles(t, files)
+	kubectlOutput(t, "annotate", "applications", "--all", "-n", "argocd", "--overwrite", "argocd.argoproj.io/refresh=normal")
+}
+
+// commitFiles replaces files, and tells Flux.
+func (r gitRepository) commitFiles(t *testing.T, files map[string]string) {
+	t.Helper()
+	for name, text := range files {
+		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(r.dir, name)), 0o700))
+		require.NoError(t, os.WriteFile(filepath.Join(r.dir, name), []byte(text), 0o600))
 	}
 	r.git(t, "add", ".")
 	r.git(t, "commit", "--allow-empty", "--message=change")
@@ -65,7 +76,6 @@ func (r gitRepository) commit(t *testing.T, manifests map[string]string) {
 	kubectlOutput(t, "patch", "gitrepository/shop", "-n", "flux-system", "--subresource=status", "--type=merge", "-p", fmt.Sprintf(
 		`{"status": {"artifact": {"path": "shop", "url": "%s/%s.tar.gz", "revision": "main@sha1:%[2]s", "digest": "sha256:%x", "lastUpdateTime": %q}}}`,
 		r.url, revision, sha256.Sum256(data), time.Now().UTC().Format(time.RFC3339)))
-	kubectlOutput(t, "annotate", "applications", "--all", "-n", "argocd", "--overwrite", "argocd.argoproj.io/refresh=normal")
 }
 
 // defineKinds takes kinds with their plurals. The tools need no schema.
