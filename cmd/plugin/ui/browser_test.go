@@ -284,6 +284,21 @@ func testReplayOutcomes(t *testing.T, chromium browser) {
 		b.shows("#replays", c.want)
 		b.has(0, "#replays .good")
 	}
+	// Someone else has replayed or discarded some of the events since the dry run.
+	for _, c := range []struct {
+		selected, replayed int64
+		tone, want         string
+	}{
+		{4, 3, "warn", "Events changed 3 of 4 replayed, 1 skipped because it had changed"},
+		{2, 0, "warn", "Events changed 0 of 2 replayed, 2 skipped because they had changed"},
+		{0, 0, "badge", "No events 0 of 0 replayed"},
+	} {
+		replay.Status.Selected, replay.Status.Replayed, replay.Status.Skipped = &c.selected, &c.replayed, new(c.selected-c.replayed)
+		replay.Status.FailedAgain, replay.Status.Pending = new(int64(0)), new(int64(0))
+		require.NoError(t, plugintest.Admin.Status().Update(t.Context(), replay))
+		b.shows("#replays td:has(."+c.tone+")", c.want)
+		b.has(0, "#replays .good")
+	}
 }
 
 func testFailedEventsStayCurrent(t *testing.T, chromium browser) {

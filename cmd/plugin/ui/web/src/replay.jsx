@@ -17,15 +17,17 @@ export function Replays({ section, now }) {
 }
 
 // badgeOf gives green only to a replay whose events are all known to be published.
-function badgeOf({ execute, discard, markFailed, done, stalled, replayed, skipped, failedAgain, pending }) {
+function badgeOf({ execute, discard, markFailed, done, stalled, selected, replayed, skipped, failedAgain, pending }) {
   if (stalled) return ["bad", "Stalled"];
   if (!execute) return ["", "Dry run"];
   if (!done) return ["", "Started"];
   if (failedAgain > 0) return ["bad", "Failed again"];
+  if (skipped > 0) return ["warn", "Events changed"];
+  if (selected === 0) return ["", "No events"];
   if (pending > 0) return ["warn", "Requeued"];
   const hasRequeued = !discard && !markFailed && replayed > 0;
   if (hasRequeued && pending == null) return ["", "Requeued"];
-  return [skipped > 0 || markFailed ? "" : "good", "Complete"];
+  return [markFailed ? "" : "good", "Complete"];
 }
 
 function Progress(replay) {
@@ -36,7 +38,7 @@ function Progress(replay) {
     <>
       <span class={`badge ${tone}`}>{label}</span>{" "}
       {selected != null && (execute ? `${number(replayed)} of ${number(selected)} ${verb}` : `${number(selected)} selected`)}
-      {skipped > 0 && `, ${number(skipped)} skipped`}
+      {skipped > 0 && `, ${number(skipped)} skipped because ${skipped === 1 ? "it" : "they"} had changed`}
       {failedAgain > 0 && `, ${number(failedAgain)} failed again`}
       {pending > 0 && `, ${number(pending)} not published yet`}
       {!done ? <small>{message}</small>
