@@ -8,6 +8,6 @@ const (
 	LinkUnknown Link = iota
 	// LinkFast is carrying batches, and has delayed none.
 	LinkFast
-	// LinkTooSlow is delaying requests, and carries less than 400 kbit/s.
+	// LinkTooSlow is delaying requests, and carries less than 400 kbit/s while they are on their way.
 	LinkTooSlow
 )

@@ -57,6 +57,9 @@
 // smaller rounds. A batch with much left to send ends without a problem, so that its published rows
 // are settled. Later claims bring the other rows again, or repeat their journal entry.
 //
+// A relay whose link is far too slow may leave its shards to the others. For that, the producers
+// measure the rate of all their requests together, while any is on its way (link.go).
+//
 // # Producer ids and clusters
 //
 // Each cluster numbers its producer ids on its own, so in another cluster the same id may belong to

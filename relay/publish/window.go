@@ -60,7 +60,7 @@ func (w *window) state() (bytes int, isNarrow bool) {
 func (w *window) isQuick() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return time.Since(w.quickAt) < linkRateOver && time.Since(w.heldUpAt) >= narrowFor
+	return time.Since(w.quickAt) < idleAfter && time.Since(w.heldUpAt) >= fastAfter
 }
 
 func (w *window) claimBytes() int64 {

@@ -74,7 +74,7 @@ func TestLinkIsTooSlowOnlyWhileFewBytesKeepMoving(t *testing.T) {
 		var c ClusterState
 		move := func(bytesPerSecond uint64, seconds int) event.Link {
 			for range seconds {
-				c.link.noteProgress(bytesPerSecond)
+				c.link.noteProgress(bytesPerSecond, slowRequest)
 				time.Sleep(time.Second)
 			}
 			return c.Link()
@@ -88,10 +88,52 @@ func TestLinkIsTooSlowOnlyWhileFewBytesKeepMoving(t *testing.T) {
 		require.Equal(t, event.LinkUnknown, move(1000, 2), "a hiccup")
 		require.Equal(t, event.LinkUnknown, move(100_000, 12))
 		require.Equal(t, event.LinkTooSlow, move(37_500, 12))
-		time.Sleep(sendLimit)
+		time.Sleep(tooSlowFor)
 		require.Equal(t, event.LinkUnknown, quickRound())
-		time.Sleep(narrowFor)
+		time.Sleep(fastAfter)
 		require.Equal(t, event.LinkUnknown, c.Link(), "an idle link shows nothing")
 		require.Equal(t, event.LinkFast, quickRound())
+	})
+}
+
+func TestLinkIsTooSlowOnlyIfItsRequestsAre(t *testing.T) {
+	const look = 250 * time.Millisecond
+	for name, c := range map[string]struct {
+		bytesPerSecond  uint64
+		sendTime, pause time.Duration
+		isTooSlow       bool
+	}{
+		"a rare large event on a wide link":    {400_000, 2 * look, 3 * time.Second, false},
+		"a rare slow request at 1 Mbit/s":      {125_000, 3 * time.Second, 6 * time.Second, false},
+		"small requests to a distant broker":   {30_000, 3 * look, 0, false},
+		"one worker at 300 kbit/s":             {37_500, targetSendTime - look, look, true},
+		"requests that take long at 50 kbit/s": {6250, 12 * time.Second, look, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var state ClusterState
+			for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(c.pause) {
+				// The first look at a request reports nothing.
+				time.Sleep(look)
+				for followedFor := look; followedFor < c.sendTime; followedFor += look {
+					time.Sleep(look)
+					state.link.noteProgress(c.bytesPerSecond/4, followedFor)
+					if !c.isTooSlow || time.Since(began) > 10*time.Second {
+						require.Equal(t, c.isTooSlow, state.Link() == event.LinkTooSlow, "%s, after %s", name, time.Since(began))
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestOneStallDoesNotKeepALinkTooSlow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c ClusterState
+		c.link.noteProgress(1000, 8*time.Second)
+		for range 10 {
+			time.Sleep(time.Second)
+			c.link.noteProgress(1000, slowRequest/4)
+		}
+		require.Equal(t, event.LinkUnknown, c.Link())
 	})
 }

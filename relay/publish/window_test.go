@@ -80,6 +80,20 @@ func TestRequestOutlastsItsTimeoutWhileItsBytesMove(t *testing.T) {
 	require.Equal(t, event.LinkUnknown, state.Link())
 }
 
+// The link carries 1.2 Mbit/s, but it is idle for most of the time.
+func TestRareLargeEventsDoNotMakeALinkTooSlow(t *testing.T) {
+	t.Parallel()
+	link, p, state := newLinkedProducer(t, patient)
+	link.Narrow(150_000, 0)
+	for _, pause := range []time.Duration{0, 5 * time.Second} {
+		time.Sleep(pause)
+		sentAt := time.Now()
+		requirePublished(t, p, ofSize(1, 200_000))
+		require.True(t, state.MovedAt().After(sentAt), "the request was too quick to be measured")
+		require.NotEqual(t, event.LinkTooSlow, state.Link())
+	}
+}
+
 // A proxy with a small buffer takes a request in a few large steps, and the last may be the only
 // one that the producer sees. The timeout is 5 s, so neither wait alone exceeds it.
 func TestLastBytesOfARequestCountAsProgress(t *testing.T) {

@@ -36,8 +36,8 @@ type Config struct {
 	// OnAnswer is called whenever a broker sends something. It may be nil.
 	OnAnswer func()
 	// OnProgress is called several times a second while a slow link delivers a produce request, with
-	// the bytes since the last call.
-	OnProgress func(bytes uint64)
+	// the bytes since the last call, and the time since the request was first found on its way.
+	OnProgress func(bytes uint64, followedFor time.Duration)
 	// Log is told of silent addresses.
 	Log *slog.Logger
 	// Cluster is shared by all clients of a relay or command.

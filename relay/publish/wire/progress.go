@@ -81,7 +81,7 @@ func (p *progress) look() {
 			end := time.Now().Add(p.client.config.RequestTimeout + ResponseMargin)
 			_ = conn.SetWriteDeadline(end)
 			_ = conn.SetReadDeadline(end)
-			p.client.config.OnProgress(queue.delivered - previous.delivered)
+			p.client.config.OnProgress(queue.delivered-previous.delivered, time.Duration(p.busyLooks)*progressEvery)
 		}
 	}
 	if isBusy {
