@@ -50,3 +50,33 @@ func (o Outbox) ChangedRoles() (roles []string) {
 	}
 	return roles
 }
+
+// FittingPresetInRows returns the preset with claims in rows that best matches a table, or "". The
+// table must have that preset's status, lease, and generation or token columns. A status column
+// alone could be the application's.
+func FittingPresetInRows(hasColumn func(name string) bool) (best settings.Preset) {
+	var bestScore int
+	for _, name := range settings.Presets() {
+		m := settings.Preset(name).Mapping()
+		canIdentifyClaim := hasColumn(m.Generation) || hasColumn(m.ClaimToken)
+		if !hasColumn(m.Status) || !hasColumn(m.LeaseUntil) || !canIdentifyClaim {
+			continue
+		}
+		if present, missing := CountColumns(hasColumn, m); best == "" || present-missing > bestScore {
+			best, bestScore = settings.Preset(name), present-missing
+		}
+	}
+	return best
+}
+
+// CountColumns returns how many of the mapped columns a table has, and how many it lacks.
+func CountColumns(hasColumn func(name string) bool, m settings.TableMapping) (present, missing int) {
+	for _, mapped := range m.MappedColumns() {
+		if hasColumn(mapped.Column) {
+			present++
+		} else {
+			missing++
+		}
+	}
+	return present, missing
+}

@@ -45,7 +45,7 @@ func marksInNewerColumns(f facts.Facts) (conditions []string) {
 // A table that comes from claims in rows never had that record.
 func hasLostChoice(f facts.Facts) bool {
 	hasRecord := f.Adoption.State != "" || f.IsServed()
-	return f.Losses.HasLostColumn() && !hasRecord && fittingPresetInRows(f) == ""
+	return f.Losses.HasLostColumn() && !hasRecord && facts.FittingPresetInRows(f.HasColumn) == ""
 }
 
 // adviseLostMark replaces the fix for missing columns. Its SQL is part of the advice, because it

@@ -3,7 +3,6 @@ package rules
 import (
 	"fmt"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -15,13 +14,13 @@ import (
 // existing rows.
 func OtherPreset(hasChosenRows bool) Rule {
 	return func(f facts.Facts) []Finding {
-		switch preset := fittingPresetInRows(f); {
+		switch preset := facts.FittingPresetInRows(f.HasColumn); {
 		case !f.Mapping.ByShard() && isQueueTable(f):
 			return presetMismatch(f, string(settings.PresetQueue), "has no status column", "")
 		case f.Use.Preset == string(settings.PresetQueue) && preset != "" && !isMovedToShards(f, hasChosenRows):
 			// The settings say Queue, but the columns fit a preset that claims in rows, and nothing
 			// shows that the user has switched on purpose.
-			return presetMismatch(f, preset, "keeps its claims in rows",
+			return presetMismatch(f, string(preset), "keeps its claims in rows",
 				`. To claim this table by shard on purpose, also set mapping.columns.status to ""`)
 		}
 		return nil
@@ -40,38 +39,9 @@ func presetMismatch(f facts.Facts, preset, trait, alternative string) []Finding 
 // isQueueTable says whether the table looks like that of preset Queue. It is false if the mapped
 // status or lease column exists, which suggests an incomplete table for claims in rows.
 func isQueueTable(f facts.Facts) bool {
-	_, missing := countColumns(f, settings.PresetQueue.Mapping())
+	_, missing := facts.CountColumns(f.HasColumn, settings.PresetQueue.Mapping())
 	hasClaimColumn := f.HasColumn(f.Mapping.Status) || f.HasColumn(f.Mapping.LeaseUntil)
-	return missing == 0 && !hasClaimColumn && fittingPresetInRows(f) == ""
-}
-
-// fittingPresetInRows returns the preset with claims in rows that best matches the table, or "".
-// The table must have that preset's status, lease, and generation or token columns. A status column
-// alone could be the application's.
-func fittingPresetInRows(f facts.Facts) (best string) {
-	var bestScore int
-	for _, name := range settings.Presets() {
-		m := settings.Preset(name).Mapping()
-		canIdentifyClaim := f.HasColumn(m.Generation) || f.HasColumn(m.ClaimToken)
-		if !f.HasColumn(m.Status) || !f.HasColumn(m.LeaseUntil) || !canIdentifyClaim {
-			continue
-		}
-		if present, missing := countColumns(f, m); best == "" || present-missing > bestScore {
-			best, bestScore = name, present-missing
-		}
-	}
-	return best
-}
-
-func countColumns(f facts.Facts, m outbox.Mapping) (present, missing int) {
-	for _, mapped := range m.MappedColumns() {
-		if f.HasColumn(mapped.Column) {
-			present++
-		} else {
-			missing++
-		}
-	}
-	return present, missing
+	return missing == 0 && !hasClaimColumn && facts.FittingPresetInRows(f.HasColumn) == ""
 }
 
 // isMovedToShards says whether the user has deliberately switched a table from claims in rows to

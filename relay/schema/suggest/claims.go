@@ -22,6 +22,9 @@ func (g *guesser) guessClaims(s state, id *Column) {
 	preset, why := settings.PresetQueue, "The table has no status, so it is claimed by shard."
 	if s.inRows() {
 		preset, why = settings.PresetRelayfleet, "Claims in rows, which keep a status up to date and wait for a due time."
+		if g.preset != "" {
+			preset, why = g.preset, "The table fits this preset, which claims in rows. Only the columns that differ from it are listed."
+		}
 		if s.status != nil && !s.delays {
 			why += " For ExactlyOnce or ordering.mode Table, see docs/guides/existing-tables-recipes.md#a-table-with-a-status-column"
 		}
@@ -29,6 +32,7 @@ func (g *guesser) guessClaims(s state, id *Column) {
 	} else {
 		g.guessShardClaims(s)
 		g.guessSequence(id)
+		g.mapOrAdd("lastError", g.pickLastError(), "last_error", whyError)
 	}
 	if g.isDebezium() {
 		preset = settings.PresetDebezium
@@ -38,7 +42,10 @@ func (g *guesser) guessClaims(s state, id *Column) {
 		}
 	}
 	g.add(Entry{Key: "mapping.preset", Value: string(preset), Why: why})
-	g.mapOrAdd("lastError", g.pick(errorNames, serves("last_error"), (*Column).startsNull), "last_error", whyError)
+}
+
+func (g *guesser) pickLastError() *Column {
+	return g.pick(errorNames, serves("last_error"), (*Column).startsNull)
 }
 
 // guessShardClaims maps the columns that claims by shard write. It leaves the application's counter
@@ -99,16 +106,24 @@ func (g *guesser) guessRowClaims(s state) {
 	if s.hasDueInEveryRow() {
 		due = s.due
 	}
-	if statuses := g.guessStatus(s, lease != nil); statuses.failed != "" {
+	statuses := g.guessStatus(s, lease != nil)
+	if statuses.failed != "" {
 		failedAt = g.pick(failedNames, (*Column).isTime, (*Column).startsNull)
 	}
 	// A CHECK on the counter, such as a maximum, could refuse a claim.
 	attempts := g.pick(attemptNames, serves("attempts"), func(c *Column) bool { return !c.Checked || lease != nil })
+	// A table that follows the protocol of preset Lab needs no new column.
+	mapOptional := g.mapOrAdd
+	hasLabStatuses := statuses.inProgress != "" && statuses.failed == ""
+	if g.preset == settings.PresetLab && generation != nil && hasLabStatuses {
+		mapOptional = g.mapIfPresent
+	}
 	g.mapOrOmit("createdAt", s.created, whyCreated)
 	g.mapOrOmit("generation", generation, "Relays count claims here.")
-	g.mapOrAdd("claimToken", g.pick(tokenNames, serves("claim_token"), (*Column).startsNull), "claim_token", "Marks a claimed row.")
+	mapOptional("claimToken", g.pick(tokenNames, serves("claim_token"), (*Column).startsNull), "claim_token", "Marks a claimed row.")
 	g.mapOrAdd("leaseUntil", lease, "lease_until", "When a claim ends.")
-	g.mapOrAdd("attempts", attempts, "attempts", whyAttempts)
+	mapOptional("attempts", attempts, "attempts", whyAttempts)
+	mapOptional("lastError", g.pickLastError(), "last_error", whyError)
 	g.mapDue(s, due)
 	hasStatusAndOnlySentFlag := s.status != nil && s.sentTime == nil && s.flag != nil
 	if hasStatusAndOnlySentFlag {

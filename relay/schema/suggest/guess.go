@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const ownPrefix = facts.OwnPrefix
@@ -23,6 +24,8 @@ func Guess(t Table, topic string) (Suggestion, error) {
 	if err := g.checkPartitionKeys(state); err != nil {
 		return Suggestion{}, err
 	}
+	g.preset = g.findPreset(state)
+	g.notePriority()
 	key, err := g.guessRecord(topic)
 	if err != nil {
 		return Suggestion{}, err
@@ -36,6 +39,7 @@ func Guess(t Table, topic string) (Suggestion, error) {
 		g.guessRowOrdering(state, id, keyed)
 	}
 	g.addNotes(state)
+	g.hideImpliedColumns()
 	g.ByShard, g.HasRows = !state.inRows(), t.sampledRows() > 0
 	return g.Suggestion, nil
 }
@@ -46,6 +50,8 @@ type guesser struct {
 	table  Table
 	prefix string
 	taken  map[*Column]bool
+	// preset is the result of findPreset.
+	preset settings.Preset
 	// alternatives holds, for a column with a role, the others that fit the role as well.
 	alternatives map[*Column][]*Column
 }
@@ -131,6 +137,11 @@ func (g *guesser) mapOrAdd(role string, c *Column, ownName, why string) {
 	default:
 		g.mapColumn(role, c, why)
 	}
+}
+
+// mapIfPresent is like mapOrAdd, but maps the role to "" if neither column exists.
+func (g *guesser) mapIfPresent(role string, c *Column, ownName, why string) {
+	g.mapOrOmit(role, cmp.Or(g.own(ownName), c), why)
 }
 
 // unanswered is an empty value that validation refuses even for an optional column.

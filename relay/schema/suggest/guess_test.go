@@ -164,6 +164,10 @@ func TestRiskyGuessesAreQuestions(t *testing.T) {
 	}{
 		"only history":             {"mapping.statuses", table("id int!, payload text, status text!", "1|x|DONE")},
 		"numbers":                  {"mapping.statuses", table("id int!, payload text, status int!=0", "1|x|0", "2|x|1")},
+		"a code beyond the preset": {"mapping.statuses", table("id int!, payload text, key text, send_status int!, priority int, next_attempt_at time!", "1|x|k|9|0|5")},
+		"codes that start at 1":    {"mapping.statuses", table("id int!, payload text, key text, send_status int!=1, priority int, next_attempt_at time!")},
+		"codes without a priority": {"mapping.statuses", table("id int!, payload text, send_status int!=0, next_attempt_at time!", "1|x|1|5")},
+		"no payload":               {"mapping.columns.payload", table("id int!, sent bool!")},
 		"an unknown status":        {"mapping.statuses", table("id int!, payload text, status text!", "1|x|NEW", "2|x|APPROVED", "3|x|SENT")},
 		"two that wait":            {"mapping.statuses", table("id int!, payload text, status text!='NEW'::text", "1|x|RETRY", "2|x|SENT")},
 		"sent and then consumed":   {"mapping.statuses", table("id int!, payload text, status text!, processed_at time", "1|x|SENT|-", "2|x|PROCESSED|5")},
@@ -195,11 +199,22 @@ func TestRiskyGuessesAreQuestions(t *testing.T) {
 	}
 }
 
-func TestTablesThatCannotWork(t *testing.T) {
-	for definition, want := range map[string]string{"id int!, payload oid, payload_type text": "large object", "id int!, total int": "no column of type bytea"} {
-		_, err := Guess(table(definition), "orders")
-		assert.ErrorContains(t, err, want)
+func TestLargeObjectCannotWork(t *testing.T) {
+	_, err := Guess(table("id int!, payload oid, payload_type text"), "orders")
+	assert.ErrorContains(t, err, "large object")
+}
+
+func TestPresetKeepsWhatDiffersFromIt(t *testing.T) {
+	lab := func(generation string, statuses ...string) settings.TableMapping {
+		described := table("id int!, body text, status text!, lease_until time, due_at time!, generation " + generation)
+		described.column("status").Declared = statuses
+		return mappingOf(t, described)
 	}
+	want := settings.PresetLab.Mapping()
+	want.EventID, want.Key, want.Payload, want.NextAttemptAt = "id", "", "body", "due_at"
+	assert.Equal(t, want, lab("int!", "READY", "INPROGRESS", "SENT"))
+	assert.Equal(t, "relay_attempts", lab("int!", "READY", "INPROGRESS", "SENT", "FAILED").Attempts)
+	assert.Equal(t, "relay_claim_token", lab("int!", "READY", "SENT").ClaimToken)
 }
 
 func TestListedValues(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/schema/ddl"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // guessIdentity maps the columns that identify a row and its event, and returns the row's id.
@@ -96,12 +97,12 @@ func (g *guesser) requireUniqueID() *Column {
 }
 
 // guessSequence maps the column that orders events. An id that rises with every insert needs no
-// such entry, except with preset Debezium.
+// such entry, except with the presets Debezium and Token, which expect a random id.
 func (g *guesser) guessSequence(id *Column) {
 	isRising := func(c *Column) bool { return c.Rising && c.NotNull && c.isInteger() }
 	if !isRising(id) {
 		g.mapOrAdd("sequence", g.take(g.free(isRising)), "seq", "A number that rises with every insert; the id may not.")
-	} else if g.isDebezium() {
+	} else if g.isDebezium() || g.preset == settings.PresetToken {
 		g.mapColumn("sequence", id, "It rises with every insert.")
 	}
 }

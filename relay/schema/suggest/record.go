@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -101,7 +102,7 @@ func holdsObjects(c *Column) bool {
 
 // isDebezium recognises the columns that Debezium's outbox event router requires.
 func (g *guesser) isDebezium() bool {
-	return all([]string{"id", "aggregatetype", "aggregateid", "payload"}, func(name string) bool { return g.table.column(name) != nil })
+	return all([]string{"id", "aggregatetype", "aggregateid", "payload"}, g.table.hasColumn)
 }
 
 func (g *guesser) guessPayload(headers, key *Column) error {
@@ -123,7 +124,8 @@ func (g *guesser) guessPayload(headers, key *Column) error {
 		c, why = g.take(documents), "The only column left with JSON or bytes."
 	}
 	if c == nil {
-		return g.askPayload()
+		g.askPayload()
+		return nil
 	}
 	if c.isSerializedTwice() {
 		g.askToUnquote("payload", c, "If consumers expect the string with its quotes, write "+scalar(c.Name)+".")
@@ -162,14 +164,32 @@ func unsupportedPayload(c *Column) error {
 		c.sql(), c.Type, fix)
 }
 
-func (g *guesser) askPayload() error {
-	possible := g.free(serves("payload"))
-	if len(possible) == 0 {
-		return fmt.Errorf("the table cannot work: no column of type bytea, text, json or jsonb is left for the record's value. "+
-			"Add one, or a generated column %spayload that builds it from the others", ownPrefix)
+// askPayload asks for the record's value if no column looks like one. The application may only
+// announce the event's id, but only the user knows whether that is enough for consumers.
+func (g *guesser) askPayload() {
+	// The columns that relays write get their roles later.
+	possible := g.free(func(c *Column) bool {
+		return serves("payload")(c) && !g.isNamed(tokenNames)(c) && !g.isNamed(errorNames)(c)
+	})
+	id := cmp.Or(g.table.column(g.columnFor("event_id")), &Column{Name: ownPrefix + "id"})
+	question, assumed := "The table has no column for the record's value.", id.Name
+	if len(possible) > 0 {
+		question, assumed = "Which column is the record's value? Possible: "+columnList(possible)+".", possible[0].Name
 	}
-	g.askColumn("payload", possible[0].Name, "Which column is the record's value? Possible: "+columnList(possible)+".")
-	return nil
+	var sql []string
+	if !g.table.hasColumn("payload") {
+		question += " To add a payload, run the statement that adds that column, have the application fill it, and suggest again. " +
+			"Rows that are left with NULL there are sent as tombstones."
+		sql = append(sql, ddl.WithLockTimeout("ALTER TABLE %s ADD payload %s;", g.table.SQL(), settings.DefaultPayloadType))
+	}
+	if serves("payload")(id) {
+		question += " To send only the event's id, write " + scalar(id.Name) + "."
+	} else {
+		question += " To send only the event's id, run the statement that adds " + ownPrefix + "payload, " +
+			"which rewrites the table, and suggest again."
+		sql = append(sql, g.addColumnSQL("payload", "text GENERATED ALWAYS AS ("+id.sql()+"::text) STORED"))
+	}
+	g.askColumn("payload", assumed, question, sql...)
 }
 
 // guessHeaderColumns suggests the columns that are sent as headers. It writes the list even if it

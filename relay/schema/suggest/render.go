@@ -48,7 +48,8 @@ func position(e Entry) int {
 }
 
 func (s Suggestion) sortedEntries() []Entry {
-	return slices.SortedStableFunc(slices.Values(s.Entries), func(a, b Entry) int { return cmp.Compare(position(a), position(b)) })
+	printed := where(s.Entries, func(e Entry) bool { return !e.isImplied })
+	return slices.SortedStableFunc(slices.Values(printed), func(a, b Entry) int { return cmp.Compare(position(a), position(b)) })
 }
 
 // YAML renders the suggestion with its comments. It holds no secret, and no sampled value but

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 type statuses struct{ ready, inProgress, sent, failed string }
@@ -172,6 +173,9 @@ func (e statusEvidence) guess(hasLease bool) (s statuses) {
 	if flag, isFlag := e.flagStatuses(); isFlag {
 		return flag
 	}
+	if e.g.hasStatusCodes(c) {
+		return statusesOf(settings.PresetStatusCodes.Mapping())
+	}
 	values := knownValues(c)
 	s.failed = best(values, failedWords)
 	if hasLease {
@@ -215,7 +219,8 @@ func (e statusEvidence) flagStatuses() (statuses, bool) {
 // returns "" if they seem safe.
 func (e statusEvidence) doubt(s statuses) string {
 	others := where(e.column.distinctValues(), func(v string) bool { return !s.has(v) && !e.isMarked(v) })
-	unknown := where(others, func(v string) bool { return !isStatusWord(v) })
+	hasCodes := e.g.hasStatusCodes(e.column)
+	unknown := where(others, func(v string) bool { return !isStatusWord(v) && !hasCodes })
 	waiting := where(others, func(v string) bool { return readyWords.match(v) || retryWords.match(v) })
 	isReady, isSent := func(row int) bool { return e.has(row, s.ready) }, func(row int) bool { return e.has(row, s.sent) }
 	isAnswered := e.column.isOwn() && e.g.looksLikeClaim(e.state) // requireStatus has asked.

@@ -31,6 +31,8 @@ type Entry struct {
 	assumed string
 	// column is the existing column that the entry is about, or nil.
 	column *Column
+	// isImplied says that the preset has the same value, so the entry is not printed.
+	isImplied bool
 }
 
 // Kind says what an entry needs from the user.

@@ -58,6 +58,8 @@ func (t Table) column(name string) *Column {
 	return nil
 }
 
+func (t Table) hasColumn(name string) bool { return t.column(name) != nil }
+
 func (t Table) sampledRows() int {
 	if len(t.Columns) == 0 {
 		return 0
