@@ -57,3 +57,7 @@ func isKindMissing(err error) bool {
 	return status.ErrStatus.Details.Group == v1beta1.GroupVersion.Group &&
 		apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse)
 }
+
+// ErrorWithFlags returns the text of an error, with flags such as --context added to the kubectl
+// commands in it.
+func ErrorWithFlags(err error, flags []string) string { return withFlags(err.Error(), flags) }

@@ -183,8 +183,9 @@ var (
 // WithFlags adds flags such as --context to the kubectl commands that the summary suggests. Without
 // them, a copied command could act on another cluster.
 func (s Summary) WithFlags(flags []string) Summary {
-	s.Next, s.Problems = withFlags(s.Next, flags), slices.Clone(s.Problems)
+	s.Message, s.Next, s.Problems = withFlags(s.Message, flags), withFlags(s.Next, flags), slices.Clone(s.Problems)
 	for i := range s.Problems {
+		s.Problems[i].Message = withFlags(s.Problems[i].Message, flags)
 		s.Problems[i].Next = withFlags(s.Problems[i].Next, flags)
 	}
 	return s

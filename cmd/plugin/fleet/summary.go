@@ -110,6 +110,12 @@ func (s Summary) withoutOldNumbers() Summary {
 	return s
 }
 
+// WithFlags does for a replay what Summary.WithFlags does for a fleet.
+func (s ReplaySummary) WithFlags(flags []string) ReplaySummary {
+	s.Message, s.Next = withFlags(s.Message, flags), withFlags(s.Next, flags)
+	return s
+}
+
 // SortWorstFirst sorts fleets by state, then by how far the backlog age is over its target.
 func SortWorstFirst(fleets []Summary) { slices.SortFunc(fleets, WorstFirst) }
 

@@ -54,7 +54,7 @@ func (s *Server) answer(act action) http.Handler {
 		defer cancel()
 		result, err := act(ctx, asked)
 		if err != nil {
-			http.Error(w, s.login.check(err).Error(), http.StatusBadGateway)
+			http.Error(w, fleet.ErrorWithFlags(s.login.check(err), s.adviceFlags), http.StatusBadGateway)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
@@ -83,11 +83,11 @@ func onShownFleet(act action) action {
 // that the dialog shows AwaitStop's advice instead of a bare timeout.
 const stopTimeout = 45 * time.Second
 
-func (s *Server) suspend(ctx context.Context, r request) (any, error) {
+func suspend(ctx context.Context, r request) (any, error) {
 	if err := r.cluster.SetSuspended(ctx, r.key, true); err != nil {
 		return nil, err
 	}
-	return struct{}{}, r.cluster.AwaitStop(ctx, r.key, stopTimeout, s.adviceFlags)
+	return struct{}{}, r.cluster.AwaitStop(ctx, r.key, stopTimeout, nil) // The handler adds the flags.
 }
 
 func resume(ctx context.Context, r request) (any, error) {

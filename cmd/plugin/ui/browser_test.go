@@ -38,13 +38,18 @@ func TestInBrowser(t *testing.T) {
 		{"FAILED events stay current", testFailedEventsStayCurrent},
 		{"odd events and their dialogs", testOddEvents},
 		{"frozen and restarted command", testFrozenCommand},
+		{"hidden characters are labelled", testHiddenCharactersAreLabelled},
+		{"commands cannot be disguised", testCommandsCannotBeDisguised},
+		{"messages and long reasons", testMessages},
+		{"dialog of a frozen command", testDialogOfFrozenCommand},
+		{"repaired events are not shown as FAILED", testRepairedEvents},
 		{"few rights", testFewRights},
 		{"the browser's address works once", testBrowserAddress},
 		{"read-only below a base path", testReadOnly},
 		{"lost connections", testLostConnections},
 		{"many fleets", testManyFleets},
 	}
-	for _, c := range effort.Pick(cases[:9], cases) {
+	for _, c := range effort.Pick(cases[:14], cases) {
 		t.Run(c.name, func(t *testing.T) { c.run(t, chromium) })
 	}
 }
@@ -269,7 +274,7 @@ func testReplayOutcomes(t *testing.T, chromium browser) {
 	b := chromium.open(t, startSite(t, Options{}), pageOf(relay))
 	b.emulate(900, "light")
 	b.shows("#replays td:has(.good)", "Complete 240 of 240 replayed")
-	const linesOfWho = "(r => (r.selectNodeContents(document.querySelector('td.who')), r.getClientRects().length))(new Range())"
+	const linesOfWho = "(r => (r.selectNodeContents(document.querySelector('td.who bdi')), r.getClientRects().length))(new Range())"
 	b.equals(linesOfWho, 1)
 	for _, c := range []struct {
 		failedAgain, pending *int64
@@ -396,8 +401,66 @@ func testFrozenCommand(t *testing.T, chromium browser) {
 
 	s.stop()
 	s.serve(t, Options{Token: "SECOND"})
-	b.shows(".banner", "no longer serves this page", "open its new address")
+	b.shows(".banner", "kubectl relayfleet ui no longer serves this page", "open its new address")
 	b.equals(textsOf(".banner")+".includes('retries')", false)
+}
+
+func testDialogOfFrozenCommand(t *testing.T, chromium browser) {
+	t.Helper()
+	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", nil)
+	plugintest.Deployment(t, relay)
+	s := startSite(t, Options{})
+	b := chromium.open(t, s, pageOf(relay))
+	b.expectsFailedRequests = true
+	b.click("#suspend")
+	b.awaitHeartbeat()
+
+	s.frozen.Lock()
+	defer s.frozen.Unlock()
+	b.click("#confirm")
+	b.shows("dialog [role=status]", "Waiting for an answer", "may still take effect")
+	b.elapse(silenceLimit)
+	b.shows("dialog [role=alert]", "connection to kubectl relayfleet ui is lost")
+	b.equals(textsOf("dialog")+".includes('Waiting')", false)
+	b.click("#cancel")
+	b.has(0, "dialog")
+
+	b.click("#suspend")
+	b.click("#confirm")
+	b.has(1, "#confirm:disabled")
+	b.do(chromedp.KeyEvent(kb.Escape))
+	b.has(0, "dialog")
+}
+
+// testRepairedEvents keeps the status as it was before the repairs.
+func testRepairedEvents(t *testing.T, chromium browser) {
+	t.Helper()
+	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", func(r *v1beta1.OutboxRelay) {
+		setFailed(r, 2)
+		r.Status.Backlog.Blocked, r.Status.Backlog.BlockedBy, r.Status.Backlog.SampledAt = new(int64(5)), []string{"1", "8"}, new(minutesAgo(5))
+	})
+	s := startSite(t, Options{})
+	s.failed.Store(new(failures(2, 1, "too large")))
+	b := chromium.open(t, s, pageOf(relay))
+	b.expectsFailedRequests = true
+	b.shows("#failed", "FAILED events: 2 listed", "wait behind FAILED 1, 8.")
+
+	s.failed.Store(new(failures(1, 8, "too large")))
+	replay := createReplay(t, relay, "ada@example.com", "fixed")
+	b.shows("#failed", "FAILED events: 1 listed", "wait behind FAILED 8.")
+
+	startAt := func(at metav1.Time) {
+		replay.Status.StartedAt = &at
+		require.NoError(t, plugintest.Admin.Status().Update(t.Context(), replay))
+	}
+	startAt(minutesAgo(6))
+	s.failed.Store(nil)
+	relay.Spec.Suspend = true
+	require.NoError(t, plugintest.Admin.Update(t.Context(), relay))
+	b.shows("#failed", "FAILED events: 2 sampled", "is suspended")
+	startAt(metav1.Now())
+	b.shows("#failed h2", "FAILED events: – not counted since the last replay or discard")
+	b.has(0, "#blocked-by")
 }
 
 func testReadOnly(t *testing.T, chromium browser) {

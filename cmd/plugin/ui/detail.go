@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
@@ -41,8 +42,10 @@ func (s *Server) watchFleet(ctx context.Context, key client.ObjectKey) func(time
 			"fleet":       newRow(relays[i], summary),
 			"scaling":     relays[i].Status.Scaling,
 			"relays":      relaySection(pods),
-			"replays":     replaySection(replays, key.Name),
+			"replays":     replaySection(replays, key.Name, s.adviceFlags),
 			"undoWarning": fleet.UndoWarning(relays[i], "suspend"),
+
+			"repairedSinceSample": isRepairedSince(summary.SampledAt, replays, key.Name),
 		}
 	}
 }
@@ -73,16 +76,28 @@ func relaySection(m *mirror) section[relayPod] {
 }
 
 // replaySection lists the fleet's replays, the newest first.
-func replaySection(m *mirror, fleetName string) section[fleet.ReplaySummary] {
+func replaySection(m *mirror, fleetName string, flags []string) section[fleet.ReplaySummary] {
 	replays, health := read[v1beta1.OutboxReplay](m)
 	s := section[fleet.ReplaySummary]{health: health}
 	for _, replay := range replays {
 		if replay.Spec.Relay.Name == fleetName {
-			s.Items = append(s.Items, fleet.SummarizeReplay(replay))
+			s.Items = append(s.Items, fleet.SummarizeReplay(replay).WithFlags(flags))
 		}
 	}
 	slices.SortFunc(s.Items, func(a, b fleet.ReplaySummary) int {
 		return cmp.Or(b.CreatedAt.Compare(a.CreatedAt.Time), cmp.Compare(a.Name, b.Name))
 	})
 	return s
+}
+
+// isRepairedSince reports whether a replay or discard that started after a sample was taken has
+// changed events of the fleet, so that the sample's FAILED events are out of date.
+func isRepairedSince(sampledAt *metav1.Time, m *mirror, fleetName string) bool {
+	replays, _ := read[v1beta1.OutboxReplay](m)
+	return slices.ContainsFunc(replays, func(replay *v1beta1.OutboxReplay) bool {
+		summary := fleet.SummarizeReplay(replay)
+		hasChangedFailed := !summary.Republish && ptr.Deref(summary.Replayed, 0) > 0
+		isLater := replay.Status.StartedAt != nil && !replay.Status.StartedAt.Before(sampledAt)
+		return replay.Spec.Relay.Name == fleetName && hasChangedFailed && isLater
+	})
 }

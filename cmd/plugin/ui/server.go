@@ -105,7 +105,7 @@ func (s *Server) handler() http.Handler {
 	api.HandleFunc("GET /api/stream", s.stream)
 	api.Handle("GET /api/fleets/{namespace}/{name}/failed", s.answer(s.failedGroups))
 	api.Handle("GET /api/fleets/{namespace}/{name}/event", s.answer(s.failedEvent))
-	api.Handle("POST /api/fleets/{namespace}/{name}/suspend", s.change(onShownFleet(s.suspend)))
+	api.Handle("POST /api/fleets/{namespace}/{name}/suspend", s.change(onShownFleet(suspend)))
 	api.Handle("POST /api/fleets/{namespace}/{name}/resume", s.change(onShownFleet(resume)))
 	api.Handle("POST /api/fleets/{namespace}/{name}/dry-run", s.change(onShownFleet(startDryRun)))
 	api.Handle("POST /api/replays/{namespace}/{name}/execute", s.change(executeReplay))

@@ -4,9 +4,10 @@ import "uplot/dist/uPlot.min.css";
 import "./style.css";
 import { Link, useAddress } from "./address.jsx";
 import { Fleet } from "./fleet.jsx";
-import { sentence } from "./format.js";
+import { labelled, sentence } from "./format.js";
 import { Overview } from "./overview.jsx";
-import { useStream } from "./server.js";
+import { ConnectionError, useStream } from "./server.js";
+import { Message, Text } from "./text.jsx";
 
 function App() {
   const address = useAddress();
@@ -23,24 +24,24 @@ function Screen({ address }) {
   const { session, cluster } = parts;
   const error = CONNECTION_ERRORS[connection] ?? cluster?.error;
   useEffect(() => {
-    document.title = `${address.fleet ?? "Fleets"} · Relayfleet`;
+    document.title = `${labelled(address.fleet ?? "Fleets")} · Relayfleet`;
   }, []);
   return (
-    <>
+    <ConnectionError.Provider value={CONNECTION_ERRORS[connection]}>
       <header>
         <Link to={{}} class="brand"><img src="icon.svg" alt="" width="22" height="22" />Relayfleet</Link>
-        {session?.context && <span class="muted">Context <b>{session.context}</b></span>}
+        {session?.context && <span class="muted">Context <b><Text text={session.context} /></b></span>}
         {session?.readOnly && <span class="badge">Read-only</span>}
         {cluster?.loaded && <span class={`badge last ${error ? "bad" : "good"}`}>{error ? "Not live" : "Live"}</span>}
       </header>
-      {error && <p class="banner" role="alert"><b>This page is not live.</b> {sentence(error)}{connection !== "refused" && " The page retries by itself."}</p>}
+      {error && <p class="banner" role="alert"><b>This page is not live.</b> <Message text={sentence(error)} />{connection !== "refused" && " The page retries by itself."}</p>}
       <main class={error ? "stale" : ""}>
-        {session?.notes?.map((note) => <p class="note">{note}</p>)}
+        {session?.notes?.map((note) => <p class="note"><Message text={note} /></p>)}
         {!cluster?.loaded ? <p class="empty">Loading…</p>
           : address.fleet ? <Fleet address={address} parts={parts} />
           : <Overview filters={address} parts={parts} />}
       </main>
-    </>
+    </ConnectionError.Provider>
   );
 }
 

@@ -1,12 +1,13 @@
 import { useEffect, useState } from "preact/hooks";
 import { Dialog } from "./dialog.jsx";
-import { command, count, fullName, number, since, UNKNOWN } from "./format.js";
+import { command, count, fullName, labelled, number, quote, since, UNKNOWN } from "./format.js";
 import { get } from "./server.js";
-import { Facts, Failure, Literal } from "./widgets.jsx";
+import { Literal, Text } from "./text.jsx";
+import { Facts, Failure } from "./widgets.jsx";
 
 // EventLinks open FAILED events by their ids.
 export const EventLinks = ({ ids, onOpen }) =>
-  ids.map((id, i) => <>{i > 0 && ", "}<button class="link" aria-label={`Open event ${id}`} onClick={() => onOpen(id)}>{id}</button></>);
+  ids.map((id, i) => <>{i > 0 && ", "}<button class="link" aria-label={`Open event ${labelled(id)}`} onClick={() => onOpen(id)}><Text text={id} /></button></>);
 
 // EventDialog shows one FAILED event without its payload. onRepair is absent on a read-only page.
 export function EventDialog({ session, fleet, id, now, onRepair, onClose }) {
@@ -21,8 +22,10 @@ export function EventDialog({ session, fleet, id, now, onRepair, onClose }) {
       <button id="replay-event" type="button" class="primary" onClick={() => onRepair({ ids: [id] })}>Replay…</button>
     </>
   );
+  // An id that begins with a dash would be read as a flag.
+  const equivalent = id.startsWith("-") ? `${command(session, fleet, "failed show")} -- ${quote(id)}` : command(session, fleet, "failed show", id);
   return (
-    <Dialog title={`FAILED event ${id}`} equivalent={command(session, fleet, "failed show", id)} actions={actions} onClose={onClose}>
+    <Dialog title={`FAILED event ${id}`} equivalent={equivalent} actions={actions} onClose={onClose}>
       {event ? <Facts facts={factsOf(event, fleet, now)} /> : !error && <p class="empty">Asking a relay…</p>}
       <Failure error={error} />
     </Dialog>

@@ -1,8 +1,9 @@
 import { useEffect, useState } from "preact/hooks";
 import { EventLinks } from "./event.jsx";
-import { count, duration, fullName, number, since, UNKNOWN } from "./format.js";
+import { count, duration, fullName, labelled, number, since, UNKNOWN } from "./format.js";
 import { get } from "./server.js";
-import { Card, Failure, Literal, Sampled, Table } from "./widgets.jsx";
+import { Literal } from "./text.jsx";
+import { Card, Failure, Sampled, Table } from "./widgets.jsx";
 
 // Each request runs a command in a relay, so it is repeated only this often, and only in view.
 const REFRESH_MS = 30_000;
@@ -39,8 +40,9 @@ function useFailedEvents(fleet, replays, cluster) {
   return [result, () => { setResult(); setAttempt(attempt + 1); }];
 }
 
-export function FailedEvents({ fleet, replays, cluster, now, onOpen, onReplay }) {
+export function FailedEvents({ fleet, replays, cluster, repairedSinceSample, now, onOpen, onReplay }) {
   const [result, refresh] = useFailedEvents(fleet, replays, cluster);
+  const blockers = blockersOf(fleet, result, repairedSinceSample);
   const actions = (
     <span class="buttons">
       <form class="buttons" onSubmit={(event) => { event.preventDefault(); onOpen(new FormData(event.target).get("event").trim()); }}>
@@ -51,8 +53,8 @@ export function FailedEvents({ fleet, replays, cluster, now, onOpen, onReplay })
     </span>
   );
   return (
-    <Card id="failed" title={<Total fleet={fleet} result={result} now={now} />} action={actions}>
-      {fleet.blockedBy && <p id="blocked-by">The blocked events wait behind FAILED <EventLinks ids={fleet.blockedBy} onOpen={onOpen} />. <Sampled fleet={fleet} now={now} /></p>}
+    <Card id="failed" title={<Total fleet={fleet} result={result} repairedSinceSample={repairedSinceSample} now={now} />} action={actions}>
+      {blockers.length > 0 && <p id="blocked-by">The blocked events wait behind FAILED <EventLinks ids={blockers} onOpen={onOpen} />. <Sampled fleet={fleet} now={now} /></p>}
       {!result ? <p class="empty">Asking a relay…</p>
         : result.error ? <Failure error={result.error} />
         : result.groups ? <Groups {...result} now={now} onOpen={onOpen} onReplay={onReplay} />
@@ -61,11 +63,21 @@ export function FailedEvents({ fleet, replays, cluster, now, onOpen, onReplay })
   );
 }
 
+// blockersOf returns the events that the status names as blocking others, without those that may
+// have been repaired since it was sampled.
+function blockersOf(fleet, result, repairedSinceSample) {
+  const listed = new Set(result?.groups?.flatMap((group) => group.ids));
+  const isListComplete = result && !result.error && !result.onlyOldest;
+  return (fleet.blockedBy ?? []).filter((id) => listed.has(id) || !(isListComplete || repairedSinceSample));
+}
+
 // Total counts the card's own rows. The status, which can be older, serves where they are missing
-// or incomplete.
-function Total({ fleet, result, now }) {
+// or incomplete, unless a repair has outdated it. A suspended fleet takes no new sample.
+function Total({ fleet, result, repairedSinceSample, now }) {
   const listed = (result?.groups ?? []).reduce((sum, group) => sum + group.count, 0);
-  const needsStatus = !result || result.error || (result.onlyOldest && fleet.failed > listed);
+  const hasNoList = !result || result.error;
+  if (hasNoList && repairedSinceSample) return <>FAILED events: {UNKNOWN} <small>not counted since the last replay or discard</small></>;
+  const needsStatus = hasNoList || (result.onlyOldest && fleet.failed > listed && !repairedSinceSample);
   if (needsStatus) return <>FAILED events: <span class="over">{count(fleet.failed, fleet.countLimit)}</span> <Sampled fleet={fleet} now={now} /></>;
   return <>FAILED events: <span class="over">{count(listed, result.onlyOldest)}</span> <small>listed {duration(Math.max(0, now - result.readAt))} ago</small></>;
 }
@@ -87,7 +99,7 @@ const MAX_REPLAYED_IDS = 100;
 
 function Groups({ groups, onlyOldest, now, onOpen, onReplay }) {
   const replay = ({ pattern, ids }) => (
-    <button aria-label={`Replay the events that failed with ${pattern || "no recorded error"}`}
+    <button aria-label={`Replay the events that failed with ${labelled(pattern) || "no recorded error"}`}
       onClick={() => onReplay(pattern ? { pattern } : { ids: ids.slice(0, MAX_REPLAYED_IDS) })}>
       {pattern || ids.length <= MAX_REPLAYED_IDS ? "Replay…" : `Replay ${MAX_REPLAYED_IDS}…`}
     </button>

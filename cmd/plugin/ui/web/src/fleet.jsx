@@ -8,6 +8,7 @@ import { count, duration, epoch, number, sentence, since, UNKNOWN } from "./form
 import { age, HOUR, rate, relays, span, steps } from "./history.js";
 import { ReplayDialog, Replays } from "./replay.jsx";
 import { useNow } from "./server.js";
+import { Message, Text } from "./text.jsx";
 import { Advice, Age, Backlog, Card, Facts, RelayCount, Sampled, State, Table, Watched, WhyNoBacklog } from "./widgets.jsx";
 
 export const Fleet = ({ address, parts }) => (
@@ -15,7 +16,7 @@ export const Fleet = ({ address, parts }) => (
     <nav><Link to={{ ...address, fleet: "" }}>← All fleets</Link></nav>
     {parts.fleet ? <Details key={parts.fleet.uid} {...parts} /> : (
       <>
-        <h1>{address.fleet}</h1>
+        <h1><Text text={address.fleet} /></h1>
         <p class="card empty" role="alert">This fleet does not exist, or is outside the namespaces or the label selector of this page. It may have been deleted.</p>
       </>
     )}
@@ -38,7 +39,7 @@ function useDialog() {
   return { dialog, open, close, returnTo };
 }
 
-function Details({ session, cluster, fleet, scaling, relays, replays, undoWarning }) {
+function Details({ session, cluster, fleet, scaling, relays, replays, repairedSinceSample, undoWarning }) {
   const now = useNow();
   const { dialog, open, close, returnTo } = useDialog();
   const shared = { session, fleet, onClose: close };
@@ -55,7 +56,7 @@ function Details({ session, cluster, fleet, scaling, relays, replays, undoWarnin
       </div>
       <Problems fleet={fleet} now={now} />
       <Figures fleet={fleet} now={now} />
-      {fleet.failed > 0 && <FailedEvents fleet={fleet} replays={replays} cluster={cluster} now={now} onOpen={onOpen} onReplay={onRepair} />}
+      {fleet.failed > 0 && <FailedEvents {...{ fleet, replays, cluster, repairedSinceSample, now, onOpen }} onReplay={onRepair} />}
       <LastHour fleet={fleet} decisions={scaling?.recent ?? []} now={now} />
       <div class="pair">
         <Scaling scaling={scaling} now={now} />
@@ -75,14 +76,14 @@ function Details({ session, cluster, fleet, scaling, relays, replays, undoWarnin
 function Problems({ fleet, now }) {
   const problems = fleet.problems ?? [];
   const cause = problems.find((problem) => problem.reason === fleet.reason) ?? fleet;
-  if (fleet.state === "Publishing") return <p class="muted">{sentence(fleet.message)}</p>;
+  if (fleet.state === "Publishing") return <p class="muted"><Message text={sentence(fleet.message)} /></p>;
   return (
     <section id="problems" class="card" aria-label="Problems">
       <ul>
         {[cause, ...problems.filter((problem) => problem !== cause)].map((problem) => (
           <li key={problem.reason}>
             <p>
-              {problem !== cause && <State state={problem.state} />} <b>{problem.reason}:</b> {problem.message}
+              {problem !== cause && <State state={problem.state} />} <b>{problem.reason}:</b> <Message text={problem.message} />
               {problem.since && <span class="muted"> · {problem.condition && `condition ${problem.condition} unhealthy `}for {since(problem.since, now)}</span>}
             </p>
             <Advice text={problem.next} />
@@ -113,7 +114,7 @@ function Figures({ fleet, now }) {
 const Identity = ({ fleet }) => (
   <Card id="identity" title="About this fleet">
     <Facts facts={{
-      Table: fleet.table, Database: fleet.database, Topic: fleet.topic, Delivery: fleet.delivery,
+      Table: <Text text={fleet.table} />, Database: <Text text={fleet.database} />, Topic: <Text text={fleet.topic} />, Delivery: fleet.delivery,
       ...(fleet.delivery === "ExactlyOnce" && { "Events in doubt": <span class={fleet.eventsInDoubt ? "over" : ""}>{count(fleet.eventsInDoubt)}</span> }),
       Ordering: { Key: "by key", Table: "whole table" }[fleet.ordering] ?? "any order", Version: fleet.version ?? UNKNOWN,
     }} />
@@ -142,11 +143,11 @@ function Scaling({ scaling, now }) {
   const columns = [
     { title: "When", class: "short", cell: (decision) => `${since(decision.time, now)} ago` },
     { title: "Relays", class: "short", cell: (decision) => `${decision.from} → ${decision.to}` },
-    { title: "Why", cell: (decision) => decision.reason },
+    { title: "Why", cell: (decision) => <Text text={decision.reason} /> },
   ];
   return (
     <Card id="scaling" title="Scaling decisions">
-      {scaling?.message && <details><summary>Latest: {scaling.reason}</summary><p class="muted">{sentence(scaling.message)}</p></details>}
+      {scaling?.message && <details><summary>Latest: <Text text={scaling.reason} /></summary><p class="muted"><Message text={sentence(scaling.message)} /></p></details>}
       {scaling?.recent ? <Table label="Scaling decisions" columns={columns} rows={scaling.recent} keyOf={(decision) => decision.time + decision.to} />
         : <p class="empty">The number of relays has not changed.</p>}
     </Card>

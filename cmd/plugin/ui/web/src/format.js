@@ -25,10 +25,31 @@ export const since = (time, now) => duration(Math.max(0, Math.round(now - epoch(
 
 export const clock = (seconds) => new Date(seconds * 1000).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 
-// sentence leaves the case of a leading name such as spec.suspend alone.
-export const sentence = (text) => text.replace(/^[a-z](?=[a-z]*[ ,:])/, (first) => first.toUpperCase()).replace(/[^.!?]$/, "$&.");
+// sentence leaves the case of a leading name such as spec.suspend or kubectl alone.
+export const sentence = (text) => text.replace(/^(?!kubectl )[a-z](?=[a-z]*[ ,:])/, (first) => first.toUpperCase()).replace(/[^.!?]$/, "$&.");
 
-const quote = (word) => (/^[\w@%+:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
+// HIDDEN matches a character that is invisible, passes for a space, or changes the direction of text.
+export const HIDDEN = /((?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800])/u;
+
+export const codePoint = (character) => `U+${character.codePointAt(0).toString(16).toUpperCase().padStart(4, "0")}`;
+
+// labelled names the hidden characters of a text for an attribute or a title, which can hold no element.
+export const labelled = (text = "") => text.replace(new RegExp(HIDDEN, "gu"), (character) => `<${codePoint(character)}>`);
+
+// Besides the hidden characters, these mean something to printf or to the shell around it.
+const ESCAPED_FOR_PRINTF = new RegExp(`${HIDDEN.source}|['%!\\\\]|^-`, "gu");
+
+const octal = (character) => [...new TextEncoder().encode(character)].map((byte) => `\\${byte.toString(8).padStart(3, "0")}`).join("");
+
+// quote writes a word so that a shell reads exactly that word, and the user sees all of it. Hidden
+// characters go through printf, because dash doesn't know $'…'. A shell drops the line breaks at
+// the end of printf's output, so those follow in plain quotes.
+export function quote(word) {
+  if (/^[\w@%+:,./-]+$/.test(word)) return word;
+  const [, text, lineBreaks] = word.match(/^(.*?)(\n*)$/s);
+  if (!HIDDEN.test(text)) return `'${word.replaceAll("'", `'\\''`)}'`;
+  return `"$(printf '${text.replace(ESCAPED_FOR_PRINTF, octal)}')"${lineBreaks && `'${lineBreaks}'`}`;
+}
 
 // command is for a POSIX shell.
 export function command(session, fleet, verb, ...flags) {

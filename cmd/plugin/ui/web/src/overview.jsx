@@ -1,8 +1,9 @@
 import { useState } from "preact/hooks";
 import { changeAddress, Link } from "./address.jsx";
-import { count, fullName, number, plural } from "./format.js";
+import { count, fullName, labelled, number, plural } from "./format.js";
 import { useNow } from "./server.js";
 import { Sparkline } from "./sparkline.jsx";
+import { Message } from "./text.jsx";
 import { Age, Backlog, RelayCount, Sampled, State, Table, WhyNoBacklog } from "./widgets.jsx";
 
 const TOTALS = [
@@ -59,7 +60,7 @@ const Totals = ({ fleets, only }) => (
 const Filter = ({ name, label, all, value = "", options }) => (
   <select name={name} aria-label={label} value={value} onChange={(event) => changeAddress({ [name]: event.target.value })}>
     <option value="">{all}</option>
-    {options.map((option) => <option key={option} value={option}>{option}</option>)}
+    {options.map((option) => <option key={option} value={option}>{labelled(option)}</option>)}
   </select>
 );
 
@@ -68,7 +69,7 @@ function Fleets({ fleets, filters }) {
   const [showsAll, setShowsAll] = useState(false);
   const columns = [
     { title: "Fleet", class: "lead name", cell: (f) => <><Link to={{ fleet: fullName(f), ...filters }}>{f.name}</Link><small>{f.namespace}</small></> },
-    { title: "State", class: "lead", cell: (f) => <><State state={f.state} />{f.state !== "Publishing" && <small class="clamp" title={f.message}>{f.reason}: {f.message}</small>}</> },
+    { title: "State", class: "lead", cell: (f) => <><State state={f.state} />{f.state !== "Publishing" && <small class="clamp" title={labelled(f.message)}>{f.reason}: <Message text={f.message} /></small>}</> },
     { title: "Backlog age / target", class: "number", cell: (f) => <><Age fleet={f} /><Sampled fleet={f} now={now} /></> },
     { title: "Backlog", class: "number", cell: (f) => <><Backlog fleet={f} /><WhyNoBacklog fleet={f} />{f.blocked > 0 && <small class="over">{count(f.blocked, f.countLimit)} blocked</small>}</> },
     { title: "FAILED", class: "number", cell: (f) => <span class={f.failed ? "over" : ""}>{count(f.failed, f.countLimit)}</span> },

@@ -2,15 +2,16 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Dialog } from "./dialog.jsx";
 import { command, fullName, number, plural, sentence, since } from "./format.js";
 import { post } from "./server.js";
-import { Advice, Card, Failure, Literal, Watched } from "./widgets.jsx";
+import { Folded, Literal, Message, Text } from "./text.jsx";
+import { Advice, Card, Failure, Watched } from "./widgets.jsx";
 
 const kindOf = ({ discard, markFailed, republish }) => (discard ? "Discard" : markFailed ? "Mark FAILED" : republish ? "Republish" : "Replay");
 
 export function Replays({ section, now }) {
   const columns = [
     { title: "Replay", class: "lead name", cell: (replay) => <>{replay.name}<small>{kindOf(replay)}, {since(replay.createdAt, now)} ago</small></> },
-    { title: "Who", class: "lead who", cell: (replay) => replay.requestedBy },
-    { title: "Why", class: "lead", cell: (replay) => replay.why },
+    { title: "Who", class: "lead who", cell: (replay) => <Text text={replay.requestedBy} /> },
+    { title: "Why", class: "lead", cell: (replay) => <Folded text={replay.why} length={120} /> },
     { title: "Progress", class: "lead", cell: (replay) => <Progress {...replay} /> },
   ];
   return <Card id="replays" title="Replays and discards"><Watched label="Replays" section={section} columns={columns} empty="This fleet has no replay." /></Card>;
@@ -41,7 +42,7 @@ function Progress(replay) {
       {skipped > 0 && `, ${number(skipped)} skipped because ${skipped === 1 ? "it" : "they"} had changed`}
       {failedAgain > 0 && `, ${number(failedAgain)} failed again`}
       {pending > 0 && `, ${number(pending)} not published yet`}
-      {!done ? <small>{message}</small>
+      {!done ? <small><Message text={message} /></small>
         : !execute ? <small>It changes no event, and stays until its OutboxReplay is deleted.</small>
         : pending > 0 && <small>Counted when the replay ended.</small>}
       <Advice text={next} />
@@ -56,7 +57,7 @@ function useDryRun(fleet) {
   const act = (verb) => post(`replays/${fleet.namespace}/${life.pending}/${verb}`);
   function cancel() {
     life.isClosed = true;
-    if (life.pending) act("cancel").catch(() => {}); // A dry run that remains is harmless, and stays in the list.
+    if (life.pending && !life.isConfirmed) act("cancel").catch(() => {}); // A dry run that remains is harmless, and stays in the list.
     life.pending = null;
   }
   useLayoutEffect(() => {
@@ -72,14 +73,18 @@ function useDryRun(fleet) {
     else setName(life.pending);
   }
   async function execute() {
-    await act("execute");
-    life.pending = null;
+    // The dialog may close before the answer, and must not delete a replay that the user has confirmed.
+    life.isConfirmed = true;
+    await act("execute").catch((error) => {
+      life.isConfirmed = false;
+      throw error;
+    });
   }
   return { name, start, execute };
 }
 
 // The plugin reads --id as CSV.
-const csv = (value) => (/[",]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value);
+const csv = (value) => (/[",\r\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value);
 
 export function ReplayDialog({ session, fleet, pattern, ids, discard, replays, onStarted, onClose }) {
   const [reason, setReason] = useState("");
@@ -124,6 +129,6 @@ export function ReplayDialog({ session, fleet, pattern, ids, discard, replays, o
 
 function DryRunResult({ done, stalled, message, next, selected, limit, sample }) {
   if (stalled) return <><Failure error={message} /><Advice text={next} /></>;
-  if (!done) return <>The dry run is counting…{message && <small>{sentence(message)}</small>}</>;
-  return <><b>The dry run selects {plural(selected ?? 0, "event")}.</b>{selected >= limit && " That is the limit of one replay, so more events may match."}{sample && <small>For example {sample.join(", ")}</small>}</>;
+  if (!done) return <>The dry run is counting…{message && <small><Message text={sentence(message)} /></small>}</>;
+  return <><b>The dry run selects {plural(selected ?? 0, "event")}.</b>{selected >= limit && " That is the limit of one replay, so more events may match."}{sample && <small>For example <Text text={sample.join(", ")} /></small>}</>;
 }

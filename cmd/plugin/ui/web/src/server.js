@@ -1,7 +1,11 @@
+import { createContext } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
 // The command sends a message every second. This much silence means that it is frozen or cut off.
 const SILENCE_MS = 15_000;
+
+// ConnectionError says why the command cannot be reached, and is undefined while it can.
+export const ConnectionError = createContext();
 
 // useStream follows the parts of a screen; see cmd/plugin/ui/stream.go. The connection is "open",
 // "lost" while the page retries, or "refused", after which a browser does not retry.

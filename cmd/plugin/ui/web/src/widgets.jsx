@@ -1,5 +1,5 @@
-import { useState } from "preact/hooks";
 import { count, duration, number, sentence, since } from "./format.js";
+import { Message } from "./text.jsx";
 
 const TONES = {
   Stalled: "bad", NotReady: "bad", Outage: "bad",
@@ -29,34 +29,9 @@ export const WhyNoBacklog = ({ fleet }) =>
 export const RelayCount = ({ fleet: { readyRelays, desiredRelays, spareRelays } }) =>
   <>{readyRelays}<span class="muted"> / {number(desiredRelays)}{spareRelays > 0 && ` (${spareRelays} spare)`}</span></>;
 
-export const Failure = ({ error }) => error && <p class="failure" role="alert"><WithCode text={sentence(error)} /></p>;
+export const Failure = ({ error }) => error && <p class="failure" role="alert"><Message text={sentence(error)} /></p>;
 
-// WithCode shows `code` as code. Everything stays text.
-export const WithCode = ({ text }) => text.split("`").map((part, i) => (i % 2 ? <code>{part}</code> : part));
-
-// These characters are invisible, or change the direction of text. A single space between two
-// other characters is left alone.
-const HIDDEN = /((?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]|(?<![^ ]) | (?![^ ]))/u;
-const NAMES = { " ": "space", "\t": "tab", "\n": "line break" };
-const nameOf = (character) => NAMES[character] ?? `U+${character.codePointAt(0).toString(16).toUpperCase().padStart(4, "0")}`;
-
-const SHORT_TEXT = 300;
-
-// Literal shows a value from the user's table with its hidden characters, and folds a long one.
-export function Literal({ text }) {
-  const [isWhole, setIsWhole] = useState(false);
-  const characters = [...text];
-  const isLong = characters.length > SHORT_TEXT;
-  const shown = isLong && !isWhole ? `${characters.slice(0, SHORT_TEXT).join("")}…` : text;
-  return (
-    <>
-      <code>{shown.split(HIDDEN).map((part, i) => (i % 2 ? <mark>{nameOf(part)}</mark> : part))}</code>
-      {isLong && <> <button type="button" class="link fold" onClick={() => setIsWhole(!isWhole)}>{isWhole ? "Show less" : "Show all"}</button></>}
-    </>
-  );
-}
-
-export const Advice = ({ text }) => text && <p class="advice"><b>What to do: </b><WithCode text={text} /></p>;
+export const Advice = ({ text }) => text && <p class="advice"><b>What to do: </b><Message text={text} /></p>;
 
 export const Facts = ({ facts, ...rest }) => (
   <dl class="facts" {...rest}>{Object.entries(facts).map(([label, value]) => <div><dt class="muted">{label}</dt><dd>{value}</dd></div>)}</dl>
