@@ -199,7 +199,7 @@ var rowMutations = []mutation{
 	},
 	{
 		"a locked row that keeps its whole batch from being recorded",
-		overlay.Change{File: pipeline + "/settle.go", Old: `settleParts = 8`, New: `settleParts = 1`},
+		overlay.Change{File: pipeline + "/settle.go", Old: `job.Fraction(len(failed))`, New: `len(failed)`},
 		test{pipeline, "TestLockedRowDoesNotBlockOthers"},
 	},
 	{

@@ -49,8 +49,8 @@ var presets = map[Preset]TableMapping{
 // Mapping returns the preset without overrides. It is empty for an unknown preset.
 func (p Preset) Mapping() TableMapping { return presets[p] }
 
-// DefaultPayloadType is the type of the payload in a new table, with any preset. It keeps a document
-// byte for byte, and takes it as a string, whereas bytea would interpret its backslashes.
+// DefaultPayloadType is the type of the payload in a new table, with any preset. It keeps a
+// document byte for byte, whereas bytea would interpret the backslashes of a string.
 const DefaultPayloadType = "json"
 
 // LookupPreset returns the preset of that name.

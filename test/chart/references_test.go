@@ -45,7 +45,7 @@ func referencedBy(field string) string {
 	}
 }
 
-// withEveryName returns a value in which each field that holds a name is set, and lists those fields.
+// withEveryName returns a value in which each field for a name is set, and lists those fields.
 func withEveryName(schema apiextensionsv1.JSONSchemaProps, field string) (value any, names []string) {
 	if schema.Items != nil {
 		item, names := withEveryName(*schema.Items.Schema, field)
