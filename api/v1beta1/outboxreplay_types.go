@@ -16,10 +16,11 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Selected",type=integer,JSONPath=`.status.selected`,description="rows that match the selection"
 // +kubebuilder:printcolumn:name="Replayed",type=integer,JSONPath=`.status.replayed`,description="rows requeued for publication"
+// +kubebuilder:printcolumn:name="Failed-Again",type=integer,JSONPath=`.status.failedAgain`,description="requeued rows that were FAILED when the replay ended"
 // +kubebuilder:printcolumn:name="Discarded",type=integer,JSONPath=`.status.discarded`,description="rows moved into the audit table"
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
-// +kubebuilder:printcolumn:name="Failed-Again",type=integer,JSONPath=`.status.failedAgain`,description="requeued rows that were FAILED when the replay ended",priority=1
+// +kubebuilder:printcolumn:name="Skipped",type=integer,JSONPath=`.status.skipped`,description="selected rows that had changed",priority=1
 // +kubebuilder:printcolumn:name="Marked",type=integer,JSONPath=`.status.marked`,description="waiting rows marked as FAILED",priority=1
 // +kubebuilder:printcolumn:name="Requested-By",type=string,JSONPath=`.spec.requestedBy`,priority=1
 // +kubebuilder:printcolumn:name="Why",type=string,JSONPath=`.spec.reason`,priority=1
@@ -203,8 +204,8 @@ func (s *ReplaySelection) End() metav1.Time {
 
 // OutboxReplayStatus is the progress of a replay.
 type OutboxReplayStatus struct {
-	// conditions are Ready (True after success), Complete (True when no row remains),
-	// Reconciling and Stalled.
+	// conditions are Ready (True once the dry run or replay has finished, with the result as its
+	// reason), Complete (True when no row remains), Reconciling and Stalled.
 	// +listType=map
 	// +listMapKey=type
 	// +kubebuilder:validation:MaxItems=16
@@ -221,7 +222,8 @@ type OutboxReplayStatus struct {
 	// +optional
 	Request string `json:"request,omitempty"`
 
-	// selected is the number of matching rows, up to selection.limit.
+	// selected is the number of matching rows, up to selection.limit. It never falls below the
+	// count of the dry run.
 	// +optional
 	Selected *int64 `json:"selected,omitempty"`
 
@@ -247,7 +249,8 @@ type OutboxReplayStatus struct {
 	// +optional
 	Pending *int64 `json:"pending,omitempty"`
 
-	// skipped is the number of rows that changed before they could be replayed.
+	// skipped is the number of selected rows that had changed since they were counted, for example
+	// because someone else replayed or discarded them after the dry run.
 	// +optional
 	Skipped *int64 `json:"skipped,omitempty"`
 

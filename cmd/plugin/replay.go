@@ -324,6 +324,11 @@ func (r *replayRun) replay(ctx context.Context) error {
 			fmt.Fprintf(r.out, "Failed again: %s. Not published yet: %s.\n",
 				countFigure(result.FailedAgain, nil), countFigure(result.Pending, nil))
 		}
+		if result.Skipped != nil && *result.Skipped > 0 {
+			fmt.Fprintf(r.notes, "Warning: %s of the %s selected events had changed since the dry run, so only %s could be %s. "+
+				"Check the audit table relayfleet_replay for another replay or discard.\n",
+				countFigure(result.Skipped, nil), countFigure(result.Selected, nil), countFigure(result.Replayed, nil), r.words.done)
+		}
 		return nil
 	case result.Stalled || errors.Is(err, errReplayDeleted):
 		return err

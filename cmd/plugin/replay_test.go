@@ -53,7 +53,7 @@ func (o playedOperator) report(execute bool, reason string, status v1beta1.Outbo
 	replay := o.await(execute)
 	ready := metav1.Condition{Type: v1beta1.ConditionReady, Status: "False", Reason: reason, Message: "the operator's\x1b message"}
 	switch reason {
-	case "DryRun", "Replayed", "Discarded", "MarkedFailed":
+	case "DryRun", "Replayed", "Discarded", "MarkedFailed", "FailedAgain", "EventsChanged":
 		ready.Status = "True"
 	case "AuditTableMissing":
 		meta.SetStatusCondition(&status.Conditions, metav1.Condition{Type: v1beta1.ConditionStalled, Status: "True", Reason: reason})
@@ -82,7 +82,7 @@ func TestReplayCountsAndThenExecutes(t *testing.T) {
 
 	o.report(true, "Running", v1beta1.OutboxReplayStatus{Selected: new(int64(2)), Replayed: new(int64(1))})
 	c.expect("(?s)Selected: 2\nFirst ids: 7, 8.*more events may match.*1 of 2")
-	o.report(true, "Replayed", v1beta1.OutboxReplayStatus{Selected: new(int64(2)), Replayed: new(int64(2)), Skipped: new(int64(0)), FailedAgain: new(int64(1)), Pending: new(int64(0))})
+	o.report(true, "FailedAgain", v1beta1.OutboxReplayStatus{Selected: new(int64(2)), Replayed: new(int64(2)), Skipped: new(int64(0)), FailedAgain: new(int64(1)), Pending: new(int64(0))})
 	require.NoError(t, c.wait())
 	assert.Contains(t, c.text(), "Queued for publication again: 2.")
 	assert.Contains(t, c.text(), "Failed again: 1. Not published yet: 0.")
@@ -98,6 +98,16 @@ func TestDiscardCountsAndThenExecutes(t *testing.T) {
 	o.report(true, "Discarded", v1beta1.OutboxReplayStatus{Selected: new(int64(1)), Discarded: new(int64(1)), Skipped: new(int64(0))})
 	require.NoError(t, c.wait())
 	assert.Contains(t, c.text(), "Discarded, and kept in relayfleet_replay: 1.")
+	assert.NotContains(t, c.text(), "Warning")
+}
+
+func TestDiscardWarnsOfEventsThatHadChanged(t *testing.T) {
+	o := newPlayedOperator(t)
+	c := startLive(t, nil, "discard", "orders", "-n", o.namespace, "--reason", "not needed", "--execute")
+	o.count(4)
+	o.report(true, "EventsChanged", v1beta1.OutboxReplayStatus{Selected: new(int64(4)), Discarded: new(int64(3)), Skipped: new(int64(1))})
+	require.NoError(t, c.wait())
+	assert.Contains(t, c.text(), "Warning: 1 of the 4 selected events had changed since the dry run, so only 3 could be discarded.")
 }
 
 func TestMarkSelectsByTopic(t *testing.T) {

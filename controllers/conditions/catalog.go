@@ -618,8 +618,18 @@ var ReplayReasons = append([]Reason{
 	{ReasonDryRun, "True", "The dry run has finished.", "Check `status.selected`, then set `execute: true`."},
 	{
 		ReasonReplayed, "True",
-		"The replay is complete. `status.skipped` counts the rows that someone else changed in the meantime.",
-		"If `status.failedAgain` is above zero, [list those events](../operations/failed-events.md#find-them).",
+		"The replay is complete.",
+		"If `status.pending` is above zero, check later that those events were published.",
+	},
+	{
+		ReasonFailedAgain, "True",
+		"The replay is complete, but `status.failedAgain` of its events are FAILED again.",
+		"[Fix the cause](../operations/failed-events.md#fix-the-cause), and create a new OutboxReplay.",
+	},
+	{
+		ReasonEventsChanged, "True",
+		"The replay, discard or mark is complete, but `status.skipped` of the selected rows had changed since they were counted.",
+		"Check in the [audit trail](../operations/failed-events.md#audit-trail) whether someone else has replayed or discarded them.",
 	},
 	{ReasonDiscarded, "True", "The discard is complete.", ""},
 	{
@@ -631,6 +641,11 @@ var ReplayReasons = append([]Reason{
 		ReasonRelayMissing, "False",
 		"The OutboxRelay does not exist.",
 		"Create the OutboxRelay, or create another replay with the right name.",
+	},
+	{
+		ReasonWaitingForRollout, "False",
+		"The fleet is rolling out a change, and its old relays could fail the events again.",
+		"Wait. The replay [starts by itself](../operations/failed-events.md#replay-during-a-rollout).",
 	},
 	{ReasonStarting, "False", "The Job's pod has not started.", "Wait. If this persists, check the events of the Job and its pod."},
 	{ReasonCounting, "False", "The dry run is counting the selected rows without changing them.", "Wait."},

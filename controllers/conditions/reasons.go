@@ -80,17 +80,20 @@ var (
 
 // Reasons that only an OutboxReplay has.
 var (
-	ReasonCounting         = declare("Counting")
-	ReasonDeadlineExceeded = declare("DeadlineExceeded")
-	ReasonDiscarded        = declare("Discarded")
-	ReasonDryRun           = declare("DryRun")
-	ReasonMarkedFailed     = declare("MarkedFailed")
-	ReasonRelayMissing     = declare("RelayMissing")
-	ReasonReplayFailed     = declare("ReplayFailed")
-	ReasonReplayed         = declare("Replayed")
-	ReasonRunning          = declare("Running")
-	ReasonStarting         = declare("Starting")
-	ReasonVersionNotPinned = declare("VersionNotPinned")
+	ReasonCounting          = declare("Counting")
+	ReasonDeadlineExceeded  = declare("DeadlineExceeded")
+	ReasonDiscarded         = declare("Discarded")
+	ReasonDryRun            = declare("DryRun")
+	ReasonEventsChanged     = declare("EventsChanged")
+	ReasonFailedAgain       = declare("FailedAgain")
+	ReasonMarkedFailed      = declare("MarkedFailed")
+	ReasonRelayMissing      = declare("RelayMissing")
+	ReasonReplayFailed      = declare("ReplayFailed")
+	ReasonReplayed          = declare("Replayed")
+	ReasonRunning           = declare("Running")
+	ReasonStarting          = declare("Starting")
+	ReasonVersionNotPinned  = declare("VersionNotPinned")
+	ReasonWaitingForRollout = declare("WaitingForRollout")
 )
 
 // These reasons explain a fleet's State where no condition does.

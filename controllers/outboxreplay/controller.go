@@ -32,7 +32,9 @@ import (
 // reconciler runs a dry-run Job for each OutboxReplay, and the real Job once execute is set.
 // Restarting a Job is always safe: the database ensures that no row is replayed twice.
 type reconciler struct {
-	client  client.Client
+	client client.Client
+	// live bypasses the cache.
+	live    client.Reader
 	applier *children.Applier
 	reader  backlog.Reader
 	// polls is a semaphore that lets only half of the workers poll at once, so that hanging pods do

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -98,6 +99,7 @@ func (r *reconciler) restartJob(ctx context.Context, s *replayScope) error {
 
 func (r *reconciler) createJob(ctx context.Context, s *replayScope) error {
 	if s.job != nil || s.replay.Spec.Suspend || isDone(s.replay) {
+		s.state.waitingSince = time.Time{}
 		return nil
 	}
 	if s.relayProblem != nil {
@@ -117,6 +119,9 @@ func (r *reconciler) createJob(ctx context.Context, s *replayScope) error {
 	if err != nil {
 		message := "the spec results in invalid replay " + strings.ReplaceAll(err.Error(), "\n", "; ")
 		return reconciling.Stalled(conditions.ReasonSettingsInvalid, reconciling.Truncate(message, reconciling.MaxCauseLength))
+	}
+	if err := r.awaitRollout(ctx, s); err != nil {
+		return err
 	}
 	// This fails if a ServiceAccount of that name belongs to someone else, so the replay cannot run
 	// with that account's permissions.

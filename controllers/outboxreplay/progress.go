@@ -24,6 +24,8 @@ type replayState struct {
 	reportedAt time.Time
 	// writtenAt is when the status was written last.
 	writtenAt time.Time
+	// waitingSince is when the next Job began to wait for a rollout, or zero.
+	waitingSince time.Time
 }
 
 func (t *replayState) recordProgress(job types.UID, progress report.Replay, now time.Time) {

@@ -17,6 +17,7 @@ import (
 func Add(m manager.Manager, o reconciling.Options, forbidCloudRoles bool) error {
 	r := &reconciler{
 		client:  m.GetClient(),
+		live:    m.GetAPIReader(),
 		applier: children.NewApplier(m.GetClient(), m.GetAPIReader()),
 		reader:  o.Reader, polls: make(chan struct{}, max(1, o.Workers/2)),
 		events: reconciling.NewRecorder(m),

@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -41,7 +42,7 @@ const (
 	phaseComplete
 )
 
-func (s *replayScope) summary() summary {
+func (s *replayScope) summary(status *v1beta1.OutboxReplayStatus) summary {
 	var stalled *reconciling.StalledError
 	var waiting *reconciling.WaitingError
 	switch {
@@ -52,7 +53,7 @@ func (s *replayScope) summary() summary {
 	case s.problem != nil:
 		return summary{phaseProgressing, conditions.ReasonRetrying, children.RetryMessage(s.problem)}
 	case s.hasEnded():
-		return s.finalSummary()
+		return s.finalSummary(status)
 	case s.replay.Spec.Suspend && s.job != nil && s.job.Status.Active > 0:
 		return summary{phaseProgressing, conditions.ReasonSuspending, "spec.suspend is true: " +
 			"the replay is finishing its batch, and will then stop"}
@@ -103,28 +104,34 @@ func successSummary(spec v1beta1.OutboxReplaySpec) summary {
 	}
 }
 
-// caveats returns the warnings to append to the message of a successful replay.
-func (s *replayScope) caveats() (text string) {
-	if p := s.progress; p != nil && p.FailedAgain != nil && *p.FailedAgain > 0 {
-		verb := "have"
-		if *p.FailedAgain == 1 {
-			verb = "has"
+// resultSummary describes a Job that has succeeded. Events that were skipped or have failed again
+// decide the reason and come first in the message. Ready stays True, so that a sync can end.
+func (s *replayScope) resultSummary(status *v1beta1.OutboxReplayStatus) summary {
+	v := successSummary(s.replay.Spec)
+	warn := func(reason, text string) {
+		v.message = text + "; " + v.message
+		if v.phase == phaseComplete {
+			v.reason = reason
 		}
-		text = fmt.Sprintf("; %d of the replayed rows %s failed again", *p.FailedAgain, verb)
+	}
+	if skipped := ptr.Deref(status.Skipped, 0); skipped > 0 {
+		warn(conditions.ReasonEventsChanged, fmt.Sprintf("skipped %d of the selected rows, which had changed since they were counted", skipped))
+	}
+	if failed := ptr.Deref(status.FailedAgain, 0); failed > 0 {
+		warn(conditions.ReasonFailedAgain, fmt.Sprintf(
+			"%d of the replayed rows failed again: fix the cause, and create a new OutboxReplay", failed))
 	}
 	if s.replay.Spec.Republish && s.relay != nil {
 		if limit := resources.RepublishLimit(s.relay); limit != "" {
-			text += "; " + limit
+			v.message += "; " + limit
 		}
 	}
-	return text
+	return v
 }
 
-func (s *replayScope) finalSummary() summary {
+func (s *replayScope) finalSummary(status *v1beta1.OutboxReplayStatus) summary {
 	if s.hasSucceeded() {
-		v := successSummary(s.replay.Spec)
-		v.message += s.caveats()
-		return v
+		return s.resultSummary(status)
 	}
 	if s.exit != nil {
 		return summary{phaseStalled, conditions.ReasonReplayFailed, fmt.Sprintf(
@@ -194,14 +201,18 @@ func (s *replayScope) status() v1beta1.OutboxReplayStatus {
 	}
 	status.Request = resources.ReplayRequest(s.replay)
 	s.setNumbers(&status)
-	s.setConditions(&status, s.summary())
+	s.setConditions(&status, s.summary(&status))
 	return status
 }
 
 // setNumbers copies the replay's counts and times into the status. It keeps the last known numbers
 // if there is no recent report.
 func (s *replayScope) setNumbers(status *v1beta1.OutboxReplayStatus) {
-	if p := s.progress; p != nil {
+	if s.progress != nil {
+		p := *s.progress
+		if s.replay.Spec.Execute {
+			p = withEarlierCount(p, ptr.Deref(status.Selected, 0))
+		}
 		status.Selected, status.Skipped = cmp.Or(p.Selected, status.Selected), cmp.Or(p.Skipped, status.Skipped)
 		status.FailedAgain, status.Pending = cmp.Or(p.FailedAgain, status.FailedAgain), cmp.Or(p.Pending, status.Pending)
 		switch {
@@ -226,6 +237,19 @@ func (s *replayScope) setNumbers(status *v1beta1.OutboxReplayStatus) {
 	} else if s.hasEnded() {
 		status.FinishedAt = endOf(s.job, s.now)
 	}
+}
+
+// withEarlierCount adds the rows that the dry run or an earlier Job has selected, but this Job has
+// not found. They count as skipped.
+func withEarlierCount(p report.Replay, selected int64) report.Replay {
+	if p.Selected == nil || *p.Selected >= selected {
+		return p
+	}
+	if p.Skipped != nil {
+		p.Skipped = new(*p.Skipped + selected - *p.Selected)
+	}
+	p.Selected = &selected
+	return p
 }
 
 func endOf(job *batchv1.Job, now time.Time) *metav1.Time {
@@ -282,8 +306,9 @@ func (r *reconciler) recordEvents(replay *v1beta1.OutboxReplay, before, after v1
 	}
 	hasJustStarted := before.StartedAt == nil && after.StartedAt != nil
 	hasCompleted := now.Status == metav1.ConditionTrue
+	needsAttention := now.Reason == conditions.ReasonFailedAgain || now.Reason == conditions.ReasonEventsChanged
 	switch {
-	case meta.IsStatusConditionTrue(after.Conditions, v1beta1.ConditionStalled):
+	case needsAttention || meta.IsStatusConditionTrue(after.Conditions, v1beta1.ConditionStalled):
 		r.events.Eventf(replay, nil, corev1.EventTypeWarning, now.Reason, "Replay", "%s", now.Message)
 	case hasCompleted || now.Reason == conditions.ReasonSuspended || hasJustStarted:
 		r.events.Eventf(replay, nil, corev1.EventTypeNormal, now.Reason, "Replay", "%s", now.Message)

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -184,6 +186,39 @@ func (f replayFixture) eventReasons() []string {
 	}, waitTimeout, waitInterval)
 	slices.Sort(reasons)
 	return reasons
+}
+
+// requireWarning waits for a replay that ends with a warning event, and is healthy all the same.
+func (f replayFixture) requireWarning(reason, pattern string) *v1beta1.OutboxReplay {
+	f.Helper()
+	r := f.waitFor(reason)
+	require.Regexp(f, pattern, meta.FindStatusCondition(r.Status.Conditions, v1beta1.ConditionReady).Message)
+	require.True(f, isDone(r))
+	require.Equal(f, status.CurrentStatus, f.kstatus())
+	require.Eventually(f, func() bool {
+		var list eventsv1.EventList
+		require.NoError(f, admin.List(f.Context(), &list, client.InNamespace(f.namespace)))
+		return slices.ContainsFunc(list.Items, func(e eventsv1.Event) bool { return e.Reason == reason && e.Type == corev1.EventTypeWarning })
+	}, waitTimeout, waitInterval)
+	return r
+}
+
+// defaultColumns returns what kubectl get shows for the replay, by the name of each column.
+func (f replayFixture) defaultColumns() map[string]any {
+	f.Helper()
+	data, err := kubernetes.NewForConfigOrDie(operator).RESTClient().Get().
+		AbsPath("/apis", v1beta1.SchemeGroupVersion.String(), "namespaces", f.namespace, "outboxreplays/again").
+		SetHeader("Accept", "application/json;as=Table;v=v1;g=meta.k8s.io").DoRaw(f.Context())
+	require.NoError(f, err)
+	var table metav1.Table
+	require.NoError(f, json.Unmarshal(data, &table))
+	columns := map[string]any{}
+	for i, column := range table.ColumnDefinitions {
+		if column.Priority == 0 {
+			columns[column.Name] = table.Rows[0].Cells[i]
+		}
+	}
+	return columns
 }
 
 func isDone(replay *v1beta1.OutboxReplay) bool {

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -62,10 +63,10 @@ func TestReplayRunsDryThenExecutesOnce(t *testing.T) {
 	r = f.waitFor(conditions.ReasonRunning)
 	require.Equal(t, status.InProgressStatus, f.kstatus())
 	require.NotNil(t, r.Status.StartedAt)
-	f.completeJob(job, pod, report.Replay{Selected: new(int64(3)), Replayed: new(int64(2)), Skipped: new(int64(1)), Done: true})
+	f.completeJob(job, pod, report.Replay{Selected: new(int64(3)), Replayed: new(int64(3)), Skipped: new(int64(0)), Done: true})
 	r = f.waitFor(conditions.ReasonReplayed)
 	require.True(t, isDone(r))
-	require.Equal(t, []int64{3, 2, 1}, []int64{*r.Status.Selected, *r.Status.Replayed, *r.Status.Skipped})
+	require.Equal(t, []int64{3, 3, 0}, []int64{*r.Status.Selected, *r.Status.Replayed, *r.Status.Skipped})
 	require.NotNil(t, r.Status.FinishedAt)
 	require.Equal(t, status.CurrentStatus, f.kstatus())
 	require.Equal(t, resources.ReplayRequest(r), r.Status.Request)
@@ -123,9 +124,38 @@ func TestRepublishNamesFailuresAndDeletedRows(t *testing.T) {
 	f.startOperator()
 	job := f.job("again-replay", "")
 	f.completeJob(job, f.startJob(job, report.Replay{}), report.Replay{Replayed: new(int64(3)), FailedAgain: new(int64(2)), Pending: new(int64(1)), Done: true})
-	r := f.waitFor(conditions.ReasonReplayed)
+	r := f.requireWarning(conditions.ReasonFailedAgain, "^2 of the replayed rows failed again.*; relays delete published rows")
 	require.Equal(t, []int64{2, 1}, []int64{*r.Status.FailedAgain, *r.Status.Pending})
-	require.Regexp(t, "2 of the replayed rows have failed again; relays delete published rows", meta.FindStatusCondition(r.Status.Conditions, v1beta1.ConditionReady).Message)
+	require.Subset(t, f.defaultColumns(), map[string]any{"Ready": "True", "Reason": "FailedAgain", "Failed-Again": 2.0})
+}
+
+func TestReplayCountsRowsThatChangedAfterItsDryRun(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		discard     bool
+		found, done int64
+	}{
+		"a discard finds none":                        {true, 0, 0},
+		"a replay finds three, and loses one of them": {false, 3, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newReplayFixture(t, func(r *v1beta1.OutboxReplay) { r.Spec.Discard = test.discard })
+			f.create(f.outbox())
+			f.startOperator()
+			job := f.job("again-dry-run", "")
+			f.completeJob(job, f.startJob(job, report.Replay{}), report.Replay{Selected: new(int64(4)), Replayed: new(int64(0)), Done: true})
+			f.waitFor(conditions.ReasonDryRun)
+
+			f.change(func(s *v1beta1.OutboxReplaySpec) { s.Execute = true })
+			job = f.job("again-replay", "")
+			pod := f.startJob(job, report.Replay{Selected: &test.found, Replayed: new(int64(0))})
+			f.waitFor(conditions.ReasonRunning)
+			f.completeJob(job, pod, report.Replay{Selected: &test.found, Replayed: &test.done, Skipped: new(test.found - test.done), Done: true})
+			r := f.requireWarning(conditions.ReasonEventsChanged, fmt.Sprintf("^skipped %d of the selected rows", 4-test.done))
+			require.Equal(t, []int64{4, 4 - test.done}, []int64{*r.Status.Selected, *r.Status.Skipped})
+		})
+	}
 }
 
 func TestRepublishOfUnnumberedRowsLeadsToTheLog(t *testing.T) {

@@ -37,6 +37,10 @@ spec:
       jsonPath: .status.replayed
       name: Replayed
       type: integer
+    - description: requeued rows that were FAILED when the replay ended
+      jsonPath: .status.failedAgain
+      name: Failed-Again
+      type: integer
     - description: rows moved into the audit table
       jsonPath: .status.discarded
       name: Discarded
@@ -47,9 +51,9 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
-    - description: requeued rows that were FAILED when the replay ended
-      jsonPath: .status.failedAgain
-      name: Failed-Again
+    - description: selected rows that had changed
+      jsonPath: .status.skipped
+      name: Skipped
       priority: 1
       type: integer
     - description: waiting rows marked as FAILED
@@ -324,6 +328,10 @@ spec:
       jsonPath: .status.replayed
       name: Replayed
       type: integer
+    - description: requeued rows that were FAILED when the replay ended
+      jsonPath: .status.failedAgain
+      name: Failed-Again
+      type: integer
     - description: rows moved into the audit table
       jsonPath: .status.discarded
       name: Discarded
@@ -334,9 +342,9 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
-    - description: requeued rows that were FAILED when the replay ended
-      jsonPath: .status.failedAgain
-      name: Failed-Again
+    - description: selected rows that had changed
+      jsonPath: .status.skipped
+      name: Skipped
       priority: 1
       type: integer
     - description: waiting rows marked as FAILED
@@ -564,8 +572,9 @@ spec:
               unknown rather than zero.
             properties:
               conditions:
-                description: conditions are Ready (True after success), Complete (True
-                  when no row remains), Reconciling and Stalled.
+                description: conditions are Ready (True once the dry run or replay
+                  has finished, with the result as its reason), Complete (True when
+                  no row remains), Reconciling and Stalled.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -675,11 +684,13 @@ spec:
                 x-kubernetes-list-type: atomic
               selected:
                 description: selected is the number of matching rows, up to selection.limit.
+                  It never falls below the count of the dry run.
                 format: int64
                 type: integer
               skipped:
-                description: skipped is the number of rows that changed before they
-                  could be replayed.
+                description: skipped is the number of selected rows that had changed
+                  since they were counted, for example because someone else replayed
+                  or discarded them after the dry run.
                 format: int64
                 type: integer
               startedAt:

@@ -12,15 +12,16 @@ import (
 //
 // OutboxReplayStatus is the progress of a replay.
 type OutboxReplayStatusApplyConfiguration struct {
-	// conditions are Ready (True after success), Complete (True when no row remains),
-	// Reconciling and Stalled.
+	// conditions are Ready (True once the dry run or replay has finished, with the result as its
+	// reason), Complete (True when no row remains), Reconciling and Stalled.
 	Conditions []v1.ConditionApplyConfiguration `json:"conditions,omitempty"`
 	// observedGeneration is the last reconciled generation, or -1 before the first
 	// reconcile.
 	ObservedGeneration *int64 `json:"observedGeneration,omitempty"`
 	// request is the hash that identifies this replay in the audit table.
 	Request *string `json:"request,omitempty"`
-	// selected is the number of matching rows, up to selection.limit.
+	// selected is the number of matching rows, up to selection.limit. It never falls below the
+	// count of the dry run.
 	Selected *int64 `json:"selected,omitempty"`
 	// replayed is the number of rows that this replay has requeued.
 	Replayed *int64 `json:"replayed,omitempty"`
@@ -34,7 +35,8 @@ type OutboxReplayStatusApplyConfiguration struct {
 	// pending is the number of requeued rows that were neither published nor FAILED when the
 	// replay ended. They can still fail.
 	Pending *int64 `json:"pending,omitempty"`
-	// skipped is the number of rows that changed before they could be replayed.
+	// skipped is the number of selected rows that had changed since they were counted, for example
+	// because someone else replayed or discarded them after the dry run.
 	Skipped *int64 `json:"skipped,omitempty"`
 	// sample lists the primary keys of the first 20 selected rows, or fewer if the keys
 	// are long.
