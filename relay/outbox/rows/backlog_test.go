@@ -21,6 +21,29 @@ func look(t *testing.T, store *rows.Store) event.Backlog {
 	return b
 }
 
+// A relay that has just started has seen no row wait, so the due times are all that it has.
+func TestUnsentAgeWithoutACreationTime(t *testing.T) {
+	t.Parallel()
+	d := openOrdered(t, orders["halting"])
+	d.Mapping.CreatedAt = ""
+	first := d.put(t, "key", -3_600_000)
+	d.put(t, "key", -3_600_000)
+	b := look(t, d.store(t))
+	require.InDelta(t, 1, b.OldestEligible.Hours(), 0.1)
+	require.GreaterOrEqual(t, b.OldestUnsent, b.OldestEligible)
+
+	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'FAILED', failed_at = now() WHERE id = $1", first)
+	b = look(t, d.store(t))
+	require.Zero(t, b.OldestEligible)
+	require.InDelta(t, 1, b.OldestUnsent.Hours(), 0.1, "a blocked row counts too")
+
+	database.Exec(t, d.Owner, `UPDATE outbox SET status = 'INPROGRESS', failed_at = NULL, attempts = 2,
+		lease_until = now() - interval '2 hours' WHERE id = $1`, first)
+	b = look(t, d.store(t))
+	require.InDelta(t, 2, b.OldestEligible.Hours(), 0.1)
+	require.GreaterOrEqual(t, b.OldestUnsent, b.OldestEligible, "a suspected poison event counts too")
+}
+
 func TestBacklogExcludesBlockedRows(t *testing.T) {
 	t.Parallel()
 	for kind, open := range effort.Only(orderedLayouts, "whole") {

@@ -134,9 +134,7 @@ func backlogCounts(t *testing.T, d suiteTable) {
 		require.Equal(t, 1, backlog.Failed)
 	}
 	require.Positive(t, backlog.OldestEligible)
-	if d.Capabilities().HasCreatedAt {
-		require.GreaterOrEqual(t, backlog.OldestUnsent, backlog.OldestEligible)
-	}
+	require.GreaterOrEqual(t, backlog.OldestUnsent, backlog.OldestEligible)
 	require.False(t, backlog.SampledAt.IsZero())
 	require.Greater(t, backlog.Cap, 6)
 	require.Positive(t, backlog.TableBytes)

@@ -147,5 +147,5 @@ func suspectedPoisonIsInBacklog(t *testing.T, d suiteTable) {
 	require.Equal(t, 2, backlog.ExpiredLeases)
 	require.Zero(t, backlog.InFlight)
 	require.Positive(t, backlog.OldestEligible)
-	require.Equal(t, d.Capabilities().HasCreatedAt, backlog.OldestUnsent > 0)
+	require.GreaterOrEqual(t, backlog.OldestUnsent, backlog.OldestEligible)
 }

@@ -36,10 +36,11 @@ type sightings struct {
 
 // AddWaitingRows raises the ages of a sample to the time for which the relay has seen its rows
 // wait. It adds the postponed rows to the eligible ones, so that an outage of one partition alerts
-// like any other.
+// like any other. An eligible row is also unsent, so the unsent age is never the lower one.
 func (s *Table) AddWaitingRows(b *event.Backlog, rows WaitingRows) {
 	b.Eligible = min(b.Eligible+len(rows.Postponed), b.Cap)
 	b.OldestEligible = max(b.OldestEligible, Age(b.SampledAt, rows.PostponedSince))
+	b.OldestUnsent = max(b.OldestUnsent, b.OldestEligible)
 	s.sightings.mu.Lock()
 	defer s.sightings.mu.Unlock()
 	now, all := time.Now(), slices.Concat(rows.Undated, rows.Postponed, rows.Unsent)

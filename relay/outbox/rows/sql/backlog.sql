@@ -1,7 +1,8 @@
 -- Measures the backlog with bounded work: a count at its limit means "or more", and ages are those
 -- of the rows read. inserted comes from the server's statistics and includes rolled-back inserts.
 -- undated and unsent list the rows that were read, so that the relay can tell how long it has seen
--- them wait. If a due row has a creation time in the future, its age counts from its due time.
+-- them wait. A due row is at least as old as its due time, which helps if its creation time is
+-- missing or in the future.
 /* relayfleet:backlog */
 WITH due AS MATERIALIZED (
     SELECT {{template "isClaimed" .}} AS claimed, {{.CreatedOrNull}} AS created,
@@ -35,7 +36,7 @@ SELECT statement_timestamp() AS sampled_at,
              (SELECT min({{template "waitingSince" .}}) FROM poison WHERE expired)) AS oldest_eligible,
        LEAST((SELECT min(created) FROM due), (SELECT min(created) FROM later),
              (SELECT min(created) FROM poison),
-             (SELECT min({{template "waitingSince" .}}) FROM due WHERE created > statement_timestamp())) AS oldest_unsent,
+             (SELECT min({{template "waitingSince" .}}) FROM due)) AS oldest_unsent,
        ARRAY(SELECT id FROM due WHERE since <= {{.UnsetUntil}}) AS undated,
        ARRAY(SELECT id FROM due UNION ALL SELECT id FROM later UNION ALL SELECT id FROM poison) AS unsent,
        ARRAY(SELECT id FROM later WHERE is_postponed AND NOT claimed) AS postponed,
