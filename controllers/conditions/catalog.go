@@ -313,7 +313,8 @@ var Catalog = []Condition{
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
 			{
 				ReasonTopicUnavailable, "True",
-				"Warning: some rows have a topic that is missing or forbidden. They are retried, and other topics are working.",
+				"Warning: some rows have a topic that is missing or forbidden. They are retried, and other topics are working. " +
+					"In ordering mode Key, later events with the same key are blocked, whatever their topic.",
 				topicAction,
 			},
 			{
@@ -550,7 +551,7 @@ var Catalog = []Condition{
 	{
 		Name: v1beta1.ConditionLeaseSafe, Healthy: "True", Events: true,
 		Summary: "This condition shows whether a slow batch can finish within the [lease](../concepts.md#lease). " +
-			"A lease that is too short causes duplicates, but never loses an event. " +
+			"A lease that is too short causes delays, and duplicates unless you use ExactlyOnce, but never loses an event. " +
 			"The condition compares it with `status.lease.shortestSafeSeconds`, " +
 			"as [Choose the lease and the batch size](../claim-loop.md#choose-the-lease-and-the-batch-size) explains.",
 		Reasons: []Reason{

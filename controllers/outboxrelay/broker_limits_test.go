@@ -109,6 +109,23 @@ func TestWrongTopicIsAWarningWhileOtherTopicsFlow(t *testing.T) {
 	require.Equal(t, "Outage TopicUnavailable", after(30, 9, 0, report.RefusingTopic{Name: "strict", Code: problem.BrokerFailed}), "an outage of a topic")
 }
 
+func TestTopicMessagesSayThatKeysBlockOtherTopics(t *testing.T) {
+	t.Parallel()
+	message := func(mode string, topic report.RefusingTopic) string {
+		s := runningScope(func(r *report.Report) { r.RefusingTopics, r.Rates.Published = []report.RefusingTopic{topic}, 10 })
+		s.relay.Spec.Ordering.Mode = mode
+		return meta.FindStatusCondition(s.status(v1beta1.OutboxRelayStatus{}).Conditions, v1beta1.ConditionBrokerReachable).Message
+	}
+	for others, topic := range map[string]report.RefusingTopic{
+		"events for other topics are published": {Name: "audit", Code: problem.TopicMissing},
+		"other topics continue":                 {Name: "audit", Code: problem.BrokerFailed},
+		"other partitions continue":             {Name: "audit", Code: problem.BrokerFailed, Partitions: []int32{2}},
+	} {
+		require.Contains(t, message(v1beta1.OrderingKey, topic), others+", except for later events with the same key, which are blocked")
+		require.Regexp(t, others+"($|;)", message(v1beta1.OrderingNone, topic))
+	}
+}
+
 func TestMetricNamesAWrongTopic(t *testing.T) {
 	t.Parallel()
 	metrics, registry := newFleetMetrics(), prometheus.NewPedanticRegistry()

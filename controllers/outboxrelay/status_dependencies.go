@@ -228,11 +228,11 @@ func (s *relayScope) setBrokerReachable(status *v1beta1.OutboxRelayStatus) {
 		s.setHealth(status, v1beta1.ConditionBrokerReachable, health, problem.Broker,
 			conditions.ReasonReachable, "the relays can publish to "+remedies.TopicName(&s.relay.Spec))
 	case len(unavailable) > 0:
-		set(metav1.ConditionFalse, remedies.RefusingTopics(unavailable))
+		set(metav1.ConditionFalse, remedies.RefusingTopics(&s.relay.Spec, unavailable))
 	case flows:
-		set(metav1.ConditionTrue, remedies.WrongTopics(wrong, flows))
+		set(metav1.ConditionTrue, remedies.WrongTopics(&s.relay.Spec, wrong, flows))
 	default:
-		set(metav1.ConditionFalse, remedies.WrongTopics(wrong, flows))
+		set(metav1.ConditionFalse, remedies.WrongTopics(&s.relay.Spec, wrong, flows))
 	}
 }
 

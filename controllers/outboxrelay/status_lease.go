@@ -42,11 +42,15 @@ func (s *relayScope) setLeaseSafe(status *v1beta1.OutboxRelayStatus) {
 	case status.Lease == nil || status.Lease.ShortestSafeSeconds == nil:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported latencies yet")
 	case *status.Lease.ShortestSafeSeconds > int64(chosen):
+		consequence := "may be published twice"
+		if s.relay.Spec.Delivery == v1beta1.DeliveryExactlyOnce {
+			consequence = "may have to be sent again, which delays its events"
+		}
 		set(metav1.ConditionFalse, conditions.ReasonLeaseTooShort, fmt.Sprintf(
-			"a slow batch takes longer than the lease of %d s and may be published twice: set spec.leaseDurationSeconds "+
+			"a slow batch takes longer than the lease of %d s and %s: set spec.leaseDurationSeconds "+
 				"to at least status.lease.shortestSafeSeconds, or fix the slow step that status.lease shows; "+
 				"if sends are slow only while a backlog drains, the link to the broker may be full, "+
-				"and then a longer lease does not help", chosen))
+				"and then a longer lease does not help", chosen, consequence))
 	default:
 		set(metav1.ConditionTrue, conditions.ReasonLeaseLongEnough,
 			fmt.Sprintf("the lease of %d s covers the measured latencies and process stalls", chosen))

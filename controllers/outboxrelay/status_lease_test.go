@@ -52,6 +52,19 @@ func TestShortLeaseNamesAFullLink(t *testing.T) {
 		meta.FindStatusCondition(status.Conditions, v1beta1.ConditionLeaseSafe).Message)
 }
 
+func TestShortLeaseWarnsOfDuplicatesOnlyWithAtLeastOnce(t *testing.T) {
+	t.Parallel()
+	message := func(spec v1beta1.OutboxRelaySpec) string {
+		s := &relayScope{relay: &v1beta1.OutboxRelay{Spec: spec}, now: time.Now(), state: &relayState{}}
+		status := v1beta1.OutboxRelayStatus{Lease: &v1beta1.LeaseStatus{ShortestSafeSeconds: new(int64(45))}}
+		s.setLeaseSafe(&status)
+		return meta.FindStatusCondition(status.Conditions, v1beta1.ConditionLeaseSafe).Message
+	}
+	require.Contains(t, message(v1beta1.OutboxRelaySpec{}), "30 s and may be published twice: set")
+	require.Contains(t, message(v1beta1.OutboxRelaySpec{Delivery: v1beta1.DeliveryExactlyOnce}),
+		"30 s and may have to be sent again, which delays its events: set")
+}
+
 // latencies adds a send latency and a process stall to a report.
 func latencies(took, stall time.Duration) func(*report.Report) {
 	return func(r *report.Report) {

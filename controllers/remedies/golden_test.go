@@ -80,7 +80,7 @@ func describeLists(t *transcript, codes []problem.Code) {
 	}
 	t.section("refusing topics")
 	for _, code := range codes {
-		t.add(string(code), remedies.RefusingTopics([]report.RefusingTopic{{Name: "orders", Code: code}}))
+		t.add(string(code), remedies.RefusingTopics(&v1beta1.OutboxRelaySpec{}, []report.RefusingTopic{{Name: "orders", Code: code}}))
 	}
 	t.section("actions of the reasons that are codes")
 	for _, condition := range conditions.Catalog {

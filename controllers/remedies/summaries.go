@@ -82,13 +82,22 @@ var topicCauses = map[problem.Code]string{
 }
 
 // RefusingTopics names topics or partitions that take no records while others do.
-func RefusingTopics(topics []report.RefusingTopic) string {
+func RefusingTopics(spec *v1beta1.OutboxRelaySpec, topics []report.RefusingTopic) string {
 	others := "topics"
 	if slices.ContainsFunc(topics, func(t report.RefusingTopic) bool { return len(t.Partitions) > 0 }) {
 		others = "partitions"
 	}
-	return topicList(topics) + ": those events wait and other " + others + " continue; " +
-		"the relays' logs name every such topic and the broker's error"
+	return topicList(topics) + ": those events wait and other " + others + " continue" + exceptBlocked(spec) +
+		"; the relays' logs name every such topic and the broker's error"
+}
+
+// exceptBlocked qualifies the claim that other topics or partitions get their events, because a
+// waiting event blocks its key in all of them.
+func exceptBlocked(spec *v1beta1.OutboxRelaySpec) string {
+	if spec.EffectiveOrderingMode() != v1beta1.OrderingKey {
+		return ""
+	}
+	return ", except for later events with the same key, which are blocked"
 }
 
 // AllWait is followed by the event that blocks a whole table.
@@ -113,9 +122,10 @@ func HeldBackByTopics(spec *v1beta1.OutboxRelaySpec, topics []report.RefusingTop
 }
 
 // WrongTopics returns the message for outbox rows whose topic is missing or forbidden.
-func WrongTopics(topics []report.RefusingTopic, doOthersFlow bool) string {
+func WrongTopics(spec *v1beta1.OutboxRelaySpec, topics []report.RefusingTopic, doOthersFlow bool) string {
 	if doOthersFlow {
-		return topicList(topics) + ": events for such a topic wait and are retried, while events for other topics are published"
+		return topicList(topics) + ": events for such a topic wait and are retried, while events for other topics are published" +
+			exceptBlocked(spec)
 	}
 	return topicList(topics) + ": events for such a topic wait and are retried, and no other events are being published"
 }
