@@ -27,7 +27,8 @@ import (
 
 var pinNames = flag.Bool("pin-names", false, "add this build's public names to testdata/names.txt")
 
-// The list holds what publicNames has returned in any release. No line is ever removed.
+// The list holds what publicNames has returned in any release. A line is only removed, by hand, for
+// a deliberate break that has its step in the changelog.
 func TestPublicNamesAreKept(t *testing.T) {
 	const list = "testdata/names.txt"
 	current, pinned := publicNames(t), strings.Split(strings.TrimSpace(fileText(t, list)), "\n")

@@ -89,12 +89,11 @@ type OutboxRelayStatus struct {
 	// +optional
 	Lease *LeaseStatus `json:"lease,omitempty"`
 
-	// history has the main figures from the status updates of the last hour, oldest first. Each
-	// entry is valid until the next. Beyond 64 entries, those closest together are thinned out.
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=64
+	// chartData holds the last hour's backlog age, throughput and ready relays for the charts of
+	// the plugin's web page. Its format is internal, so use the metrics in your own tools.
+	// +kubebuilder:validation:MaxLength=4096
 	// +optional
-	History []HistoryPoint `json:"history,omitempty"`
+	ChartData string `json:"chartData,omitempty"`
 }
 
 // Summary has no number that is not current: backlog keeps the last known ones.
@@ -135,26 +134,6 @@ type Summary struct {
 	// target and draining as planned.
 	// +optional
 	DrainSeconds *int64 `json:"drainSeconds,omitempty"`
-}
-
-// HistoryPoint is the state of a fleet at one time.
-type HistoryPoint struct {
-	// time is when the status was written.
-	// +required
-	Time metav1.Time `json:"time,omitzero"`
-
-	// ageSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds. Absent while the
-	// backlog is unknown.
-	// +optional
-	AgeSeconds *int64 `json:"ageSeconds,omitempty"`
-
-	// publishedPerMinute is backlog.publishedPerMinute. Absent while the backlog is unknown.
-	// +optional
-	PublishedPerMinute *int64 `json:"publishedPerMinute,omitempty"`
-
-	// readyReplicas is the number of ready relays.
-	// +optional
-	ReadyReplicas *int32 `json:"readyReplicas,omitempty"`
 }
 
 // TopicStatus describes spec.topic as last reported by the relays.

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
+	"github.com/relayfleet/relayfleet/controllers/chartdata"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -26,7 +27,8 @@ func (r *reconciler) writeStatus(ctx context.Context, s *relayScope) error {
 	if !shouldWriteStatus(before, after, s.now.Sub(s.state.writtenAt)) {
 		return nil
 	}
-	after.History = extendedHistory(after, s.now) // Added after the check, so that a new point never causes a write.
+	// The point is added after the check, so that it never causes a write.
+	after.ChartData = chartdata.Encode(extendedHistory(after, s.now))
 	base := s.relay.DeepCopy()
 	base.Status = before
 	changed := base.DeepCopy()

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
+	"github.com/relayfleet/relayfleet/controllers/chartdata"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
@@ -97,22 +98,22 @@ func (s *relayScope) setScalingLimited(status *v1beta1.OutboxRelayStatus) {
 	}
 }
 
-// maxHistory is the most points that the CRD allows in status.history.
-const maxHistory = 64
-
-// extendedHistory returns status.history with a new point for now, trimmed to the last hour. One
-// older point stays, because it gives the values at the start of that hour.
-func extendedHistory(status v1beta1.OutboxRelayStatus, now time.Time) []v1beta1.HistoryPoint {
-	point := v1beta1.HistoryPoint{Time: statusTime(now), ReadyReplicas: status.ReadyReplicas}
+// extendedHistory returns the points of status.chartData and a new one for now, trimmed to the last
+// hour. One older point stays, because it gives the values at the start of that hour.
+func extendedHistory(status v1beta1.OutboxRelayStatus, now time.Time) []chartdata.Point {
+	point := chartdata.Point{Time: statusTime(now).Time}
+	if status.ReadyReplicas != nil {
+		point.ReadyReplicas = new(int64(*status.ReadyReplicas))
+	}
 	if conditions.IsSampled(&status) {
 		point.AgeSeconds, point.PublishedPerMinute = status.Backlog.OldestEligibleAgeSeconds, status.Backlog.PublishedPerMinute
 	}
-	history := slices.DeleteFunc(slices.Clone(status.History), func(p v1beta1.HistoryPoint) bool { return !p.Time.Before(&point.Time) })
+	history := slices.DeleteFunc(chartdata.Decode(status.ChartData), func(p chartdata.Point) bool { return !p.Time.Before(point.Time) })
 	history = append(history, point)
-	for len(history) > 1 && now.Sub(history[1].Time.Time) >= time.Hour {
+	for len(history) > 1 && now.Sub(history[1].Time) >= time.Hour {
 		history = history[1:]
 	}
-	if len(history) > maxHistory {
+	if len(history) > chartdata.MaxPoints {
 		i := densest(history)
 		history = slices.Delete(history, i, i+1)
 	}
@@ -121,8 +122,8 @@ func extendedHistory(status v1beta1.OutboxRelayStatus, now time.Time) []v1beta1.
 
 // densest returns the index of the point whose removal leaves the smallest gap. It is never the
 // first or the last.
-func densest(history []v1beta1.HistoryPoint) int {
-	gap := func(i int) time.Duration { return history[i+1].Time.Sub(history[i-1].Time.Time) }
+func densest(history []chartdata.Point) int {
+	gap := func(i int) time.Duration { return history[i+1].Time.Sub(history[i-1].Time) }
 	best := 1
 	for i := 2; i < len(history)-1; i++ {
 		if gap(i) < gap(best) {

@@ -15,17 +15,20 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
+	"github.com/relayfleet/relayfleet/controllers/chartdata"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// previousFile holds the objects of the previous version, as etcd stores them. At a release,
-// rewrite it with
+// previousFile holds the objects of an earlier version, as etcd stores them. Never rewrite it: it
+// has our only recorded v1alpha1 fleets, whose status and managed fields also have the removed
+// status.history. To record another version, point previousFile at a new file while you run
 //
 //	RELAYFLEET_TEST_SERVERS=1 go test -tags record ./controllers/suite -run TestWritePrevious
 const previousFile = "testdata/previous.yaml"
@@ -123,7 +126,24 @@ func TestFleetsOfPreviousVersionAreUpgraded(t *testing.T) {
 	for _, old := range before {
 		require.Equal(t, []int32{*old.Spec.Replicas}, seen.sizes(old.Name), old.Name)
 		require.LessOrEqual(t, len(seen.templates(old.Name)), 2, "%s: the previous template and the new one", old.Name)
+		f.requireHistoryReplaced(strings.TrimSuffix(old.Name, "-relay"))
 	}
+}
+
+// requireHistoryReplaced checks a fleet that was stored with status.history. If the API server
+// cannot match an object with its managed fields, it silently stops updating them.
+func (f *fixture) requireHistoryReplaced(name string) {
+	require.EventuallyWithT(f, func(t *assert.CollectT) { require.NotEmpty(t, chartdata.Decode(f.named(name).Status.ChartData), name) },
+		waitTimeout, waitInterval)
+	require.Empty(f, f.kubectl(nil, "get", "outboxrelay", name, "-o", "jsonpath={.status.history}"))
+	require.True(f, slices.ContainsFunc(f.named(name).ManagedFields, func(e metav1.ManagedFieldsEntry) bool {
+		return e.Manager == resources.FieldOwner && strings.Contains(string(must(json.Marshal(e.FieldsV1))), `"f:chartData"`)
+	}), name)
+	labelled := &unstructured.Unstructured{}
+	labelled.SetGroupVersionKind(v1beta1.SchemeGroupVersion.WithKind("OutboxRelay"))
+	labelled.SetName(name)
+	labelled.SetLabels(map[string]string{"applied": "true"})
+	f.kubectl(labelled, "apply", "--server-side", "--field-manager=labeller", "-f", "-")
 }
 
 func (f *fixture) createChildrenOfADeletedReplay() {

@@ -42,7 +42,7 @@ func checkPlugin(t *testing.T, setup scenario.Setup) {
 	started, u := time.Now(), pluginUser{t, setup}
 	require.Contains(t, u.run("status"), "orders")
 	require.Contains(t, u.run("status", "orders"), "orders")
-	require.NotEmpty(t, kubectlOutput(t, "get", "outboxrelay/orders", "-n", setup.Name, "-o", "jsonpath={.status.history[*].publishedPerMinute}"))
+	require.Regexp(t, `\d+,\d+,\d+,\d+`, kubectlOutput(t, "get", "outboxrelay/orders", "-n", setup.Name, "-o", "jsonpath={.status.chartData}"))
 	require.Regexp(t, `(?m)^\[orders-relay-\S+\] \{.*"relay starting"`, u.run("logs", "orders"))
 	u.checkFollowEndsOnInterrupt()
 	u.checkFile()

@@ -58,8 +58,6 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1beta1.GoogleIdentityApplyConfiguration{}
 	case v1beta1.SchemeGroupVersion.WithKind("HeaderColumn"):
 		return &apiv1beta1.HeaderColumnApplyConfiguration{}
-	case v1beta1.SchemeGroupVersion.WithKind("HistoryPoint"):
-		return &apiv1beta1.HistoryPointApplyConfiguration{}
 	case v1beta1.SchemeGroupVersion.WithKind("HTTPAuthentication"):
 		return &apiv1beta1.HTTPAuthenticationApplyConfiguration{}
 	case v1beta1.SchemeGroupVersion.WithKind("HTTPHeader"):

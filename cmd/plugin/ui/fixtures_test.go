@@ -14,12 +14,18 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
+	"github.com/relayfleet/relayfleet/controllers/chartdata"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 func minutesAgo(minutes int) metav1.Time {
 	return metav1.NewTime(time.Now().Add(-time.Duration(minutes) * time.Minute))
+}
+
+func addPoint(r *v1beta1.OutboxRelay, minutes int, age, perMinute, ready int64) {
+	point := chartdata.Point{Time: minutesAgo(minutes).Time, AgeSeconds: &age, PublishedPerMinute: &perMinute, ReadyReplicas: &ready}
+	r.Status.ChartData = chartdata.Encode(append(chartdata.Decode(r.Status.ChartData), point))
 }
 
 // exampleFleet has had about the same rate for an hour.
@@ -29,9 +35,7 @@ func exampleFleet(t *testing.T, namespace, name string, perSecond int64, change 
 	return plugintest.Fleet(t, namespace, name, func(r *v1beta1.OutboxRelay) {
 		for minutes := 61; minutes > 0; minutes -= 10 {
 			rate := int64(float64(60*perSecond) * (1 + 0.25*math.Sin(float64(int64(minutes-1)*perSecond)/7)))
-			r.Status.History = append(r.Status.History, v1beta1.HistoryPoint{
-				Time: minutesAgo(minutes), AgeSeconds: new(int64(2)), PublishedPerMinute: &rate, ReadyReplicas: new(int32(2)),
-			})
+			addPoint(r, minutes, 2, rate, 2)
 		}
 		r.Status.Backlog.PublishedPerMinute, r.Status.Backlog.Eligible = new(60*perSecond), new(perSecond*3/2)
 		if change != nil {
@@ -50,14 +54,16 @@ func setFailed(r *v1beta1.OutboxRelay, count int64) {
 
 func setStill(r *v1beta1.OutboxRelay, lastPoints int, age, waiting int64) {
 	r.Status.Backlog.PublishedPerMinute, r.Status.Backlog.OldestEligibleAgeSeconds, r.Status.Backlog.Eligible = new(int64(0)), &age, &waiting
+	points := chartdata.Decode(r.Status.ChartData)
 	for i := range lastPoints {
-		r.Status.History[len(r.Status.History)-1-i].PublishedPerMinute = new(int64(0))
+		points[len(points)-1-i].PublishedPerMinute = new(int64(0))
 	}
+	r.Status.ChartData = chartdata.Encode(points)
 }
 
 // setBusy is a peak of orders, for which the fleet has grown twice.
 func setBusy(r *v1beta1.OutboxRelay) {
-	r.Status.History = nil
+	r.Status.ChartData = ""
 	for _, p := range [][4]int{
 		{62, 2, 410, 2},
 		{52, 3, 460, 2},
@@ -71,9 +77,7 @@ func setBusy(r *v1beta1.OutboxRelay) {
 		{9, 150, 1490, 4},
 		{3, 74, 1520, 4},
 	} {
-		r.Status.History = append(r.Status.History, v1beta1.HistoryPoint{
-			Time: minutesAgo(p[0]), AgeSeconds: new(int64(p[1])), PublishedPerMinute: new(int64(60 * p[2])), ReadyReplicas: new(int32(p[3])),
-		})
+		addPoint(r, p[0], int64(p[1]), int64(60*p[2]), int64(p[3]))
 	}
 	r.Status.Backlog.OldestEligibleAgeSeconds, r.Status.Backlog.Eligible, r.Status.ReadyReplicas = new(int64(74)), new(int64(10_000)), new(int32(4))
 	r.Status.Scaling = &v1beta1.ScalingStatus{
@@ -107,7 +111,7 @@ func createExamples(t *testing.T) *v1beta1.OutboxRelay {
 		plugintest.SetCondition(r, v1beta1.ConditionBacklogWithinTarget, metav1.ConditionFalse, "BacklogOverTarget", overTarget)
 	})
 	exampleFleet(t, "logistics", "returns", 4, func(r *v1beta1.OutboxRelay) {
-		r.Status.Backlog, r.Status.History, r.Status.ReadyReplicas = nil, nil, new(int32(0))
+		r.Status.Backlog, r.Status.ChartData, r.Status.ReadyReplicas = nil, "", new(int32(0))
 		plugintest.SetCondition(r, v1beta1.ConditionReady, metav1.ConditionFalse, "RelaysNotReady", "no relay is ready yet")
 		plugintest.SetCondition(r, v1beta1.ConditionBacklogKnown, metav1.ConditionUnknown, "WaitingForRelays", "no relay is running yet")
 	})

@@ -9,14 +9,15 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
+	"github.com/relayfleet/relayfleet/controllers/chartdata"
 )
 
 // row is the data of one fleet, for the overview and the detail page.
 type row struct {
 	fleet.Summary
 
-	UID     types.UID              `json:"uid"`
-	History []v1beta1.HistoryPoint `json:"history,omitempty"`
+	UID     types.UID         `json:"uid"`
+	History []chartdata.Point `json:"history,omitempty"`
 	// Totals says in which of the overview's counters, such as "behind", the fleet is included.
 	// There can be several, whereas State names only the worst problem.
 	Totals map[string]bool `json:"totals"`
@@ -28,7 +29,7 @@ func newRow(relay *v1beta1.OutboxRelay, summary fleet.Summary) row {
 	isFalse := func(names ...string) bool {
 		return !relay.Spec.Suspend && slices.ContainsFunc(names, func(t string) bool { return meta.IsStatusConditionFalse(conditions, t) })
 	}
-	return row{Summary: summary, UID: relay.UID, History: relay.Status.History, Totals: map[string]bool{
+	return row{Summary: summary, UID: relay.UID, History: chartdata.Decode(relay.Status.ChartData), Totals: map[string]bool{
 		"not-ready": isFalse(v1beta1.ConditionReady, v1beta1.ConditionAvailable) ||
 			summary.State == fleet.Stalled || summary.State == fleet.NotReady,
 		"behind": isFalse(v1beta1.ConditionBacklogWithinTarget) || summary.State == fleet.Behind,

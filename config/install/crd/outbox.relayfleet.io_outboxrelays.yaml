@@ -2952,6 +2952,9 @@ spec:
                     format: int64
                     type: integer
                 type: object
+              chartData:
+                maxLength: 4096
+                type: string
               conditions:
                 items:
                   properties:
@@ -2995,27 +2998,6 @@ spec:
               eventsInDoubt:
                 format: int64
                 type: integer
-              history:
-                items:
-                  properties:
-                    ageSeconds:
-                      format: int64
-                      type: integer
-                    publishedPerMinute:
-                      format: int64
-                      type: integer
-                    readyReplicas:
-                      format: int32
-                      type: integer
-                    time:
-                      format: date-time
-                      type: string
-                  required:
-                  - time
-                  type: object
-                maxItems: 64
-                type: array
-                x-kubernetes-list-type: atomic
               image:
                 maxLength: 500
                 type: string
@@ -7022,6 +7004,12 @@ spec:
                     format: int64
                     type: integer
                 type: object
+              chartData:
+                description: chartData holds the last hour's backlog age, throughput
+                  and ready relays for the charts of the plugin's web page. Its format
+                  is internal, so use the metrics in your own tools.
+                maxLength: 4096
+                type: string
               conditions:
                 description: conditions report the fleet's health. The manual's reference
                   lists every type and reason.
@@ -7093,37 +7081,6 @@ spec:
                   it.
                 format: int64
                 type: integer
-              history:
-                description: history has the main figures from the status updates
-                  of the last hour, oldest first. Each entry is valid until the next.
-                  Beyond 64 entries, those closest together are thinned out.
-                items:
-                  description: HistoryPoint is the state of a fleet at one time.
-                  properties:
-                    ageSeconds:
-                      description: ageSeconds is the backlog age, as in backlog.oldestEligibleAgeSeconds.
-                        Absent while the backlog is unknown.
-                      format: int64
-                      type: integer
-                    publishedPerMinute:
-                      description: publishedPerMinute is backlog.publishedPerMinute.
-                        Absent while the backlog is unknown.
-                      format: int64
-                      type: integer
-                    readyReplicas:
-                      description: readyReplicas is the number of ready relays.
-                      format: int32
-                      type: integer
-                    time:
-                      description: time is when the status was written.
-                      format: date-time
-                      type: string
-                  required:
-                  - time
-                  type: object
-                maxItems: 64
-                type: array
-                x-kubernetes-list-type: atomic
               image:
                 description: image is the configured relay image.
                 maxLength: 500

@@ -433,21 +433,6 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: value
       type:
         scalar: string
-- name: com.github.relayfleet.relayfleet.api.v1beta1.HistoryPoint
-  map:
-    fields:
-    - name: ageSeconds
-      type:
-        scalar: numeric
-    - name: publishedPerMinute
-      type:
-        scalar: numeric
-    - name: readyReplicas
-      type:
-        scalar: numeric
-    - name: time
-      type:
-        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
 - name: com.github.relayfleet.relayfleet.api.v1beta1.Identity
   map:
     fields:
@@ -770,6 +755,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: backlog
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1beta1.BacklogStatus
+    - name: chartData
+      type:
+        scalar: string
     - name: conditions
       type:
         list:
@@ -781,12 +769,6 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: eventsInDoubt
       type:
         scalar: numeric
-    - name: history
-      type:
-        list:
-          elementType:
-            namedType: com.github.relayfleet.relayfleet.api.v1beta1.HistoryPoint
-          elementRelationship: atomic
     - name: image
       type:
         scalar: string

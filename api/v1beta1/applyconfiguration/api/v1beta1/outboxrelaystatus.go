@@ -54,9 +54,9 @@ type OutboxRelayStatusApplyConfiguration struct {
 	// lease shows the latencies that spec.leaseDurationSeconds must cover. Each is the
 	// worst of all relays over the last 5 to 10 minutes of activity.
 	Lease *LeaseStatusApplyConfiguration `json:"lease,omitempty"`
-	// history has the main figures from the status updates of the last hour, oldest first. Each
-	// entry is valid until the next. Beyond 64 entries, those closest together are thinned out.
-	History []HistoryPointApplyConfiguration `json:"history,omitempty"`
+	// chartData holds the last hour's backlog age, throughput and ready relays for the charts of
+	// the plugin's web page. Its format is internal, so use the metrics in your own tools.
+	ChartData *string `json:"chartData,omitempty"`
 }
 
 // OutboxRelayStatusApplyConfiguration constructs a declarative configuration of the OutboxRelayStatus type for use with
@@ -200,15 +200,10 @@ func (b *OutboxRelayStatusApplyConfiguration) WithLease(value *LeaseStatusApplyC
 	return b
 }
 
-// WithHistory adds the given value to the History field in the declarative configuration
-// and returns the receiver, so that objects can be build by chaining "With" function invocations.
-// If called multiple times, values provided by each call will be appended to the History field.
-func (b *OutboxRelayStatusApplyConfiguration) WithHistory(values ...*HistoryPointApplyConfiguration) *OutboxRelayStatusApplyConfiguration {
-	for i := range values {
-		if values[i] == nil {
-			panic("nil value passed to WithHistory")
-		}
-		b.History = append(b.History, *values[i])
-	}
+// WithChartData sets the ChartData field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ChartData field is set to the value of the last call.
+func (b *OutboxRelayStatusApplyConfiguration) WithChartData(value string) *OutboxRelayStatusApplyConfiguration {
+	b.ChartData = &value
 	return b
 }
