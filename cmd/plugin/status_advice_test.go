@@ -54,6 +54,17 @@ func TestHeadlineNamesTheCause(t *testing.T) {
 	}
 }
 
+func TestStatusNamesTheCausesOfFailedEvents(t *testing.T) {
+	message := remedies.FailedEvents("some events are FAILED", []string{problem.FailedTooLarge, problem.FailedIllegalTopic})
+	for _, relay := range []*v1beta1.OutboxRelay{fleetWith(), fleetWith("Publishing", "False", "EventsFailed")} {
+		plugintest.SetCondition(relay, "FailedEvents", "True", "EventsFailed", message)
+		lines := fleetScreen(statusesOf([]*v1beta1.OutboxRelay{relay}, time.Now(), nil)[0], time.Now(), 80, false)
+		screen := strings.Join(strings.Fields(strings.Join(lines, " ")), " ")
+		assert.Regexp(t, "among the oldest: too large for the topic, an illegal topic name Fleet .* "+
+			"Next Too large for the topic: set kafka.compression .* correct the topic .* OutboxReplay.*relayfleet replay", screen)
+	}
+}
+
 func TestAdviceNamesMissingRelaysAndIndexesFirst(t *testing.T) {
 	behind := []string{"BacklogWithinTarget", "False", "BacklogOverTarget"}
 	short := fleetWith(behind...)

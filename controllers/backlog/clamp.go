@@ -114,6 +114,7 @@ func clampBacklog(b report.Backlog) *report.Backlog {
 		*age = min(max(0, *age), maxAgeSeconds)
 	}
 	b.BlockedBy = clampIDs(b.BlockedBy, report.MaxBlockedBy)
+	b.FailureCauses = clampCauses(b.FailureCauses)
 	b.ArrivalsPerMinute = clampArrivals(b.ArrivalsPerMinute)
 	for _, n := range []*int64{&b.Eligible, &b.InFlight, &b.ExpiredLeases, &b.Failed, &b.Blocked, &b.Cap, &b.EstimatedRows} {
 		*n = clampCount(*n)
@@ -124,6 +125,20 @@ func clampBacklog(b report.Backlog) *report.Backlog {
 		}
 	}
 	return &b
+}
+
+// clampCauses returns the distinct causes of FAILED events in their fixed order. One that this
+// version does not know, such as a newer relay's, counts as another cause.
+func clampCauses(reported []string) []string {
+	known := problem.FailureCauses()
+	hasUnknown := slices.ContainsFunc(reported, func(cause string) bool { return !slices.Contains(known, cause) })
+	var causes []string
+	for _, cause := range known {
+		if slices.Contains(reported, cause) || (hasUnknown && cause == problem.FailedOther) {
+			causes = append(causes, cause)
+		}
+	}
+	return causes
 }
 
 // clampArrivals bounds an untrusted arrival rate. It returns nil (unknown) if the rate is not

@@ -72,6 +72,18 @@ func (o Observation) Newest() (sample Sample, known bool) {
 	return sample, known
 }
 
+// FailureCauses returns the causes of FAILED events in the samples of all relays. Those of the
+// newest sample alone could change with each poll, for example while an older relay reports none.
+func (o Observation) FailureCauses() []string {
+	var causes []string
+	for _, a := range o.Responses {
+		if b := a.Report.Backlog; b != nil {
+			causes = append(causes, b.FailureCauses...)
+		}
+	}
+	return clampCauses(causes)
+}
+
 // AwaitsFirstSample reports whether all relays that respond are still connecting to the table, or
 // have only just done so, and have met no problem. A relay's uptime counts too, because the times
 // in its report start again after each brief failure.

@@ -464,8 +464,8 @@ var Catalog = []Condition{
 			},
 			{
 				ReasonEventsFailed, "True",
-				"At least one row is FAILED.",
-				"Read `last_error` in those rows, then [replay or discard them](../operations/failed-events.md).",
+				"At least one row is FAILED. The message names the causes of the oldest ten.",
+				"Fix the cause, then [replay or discard them](../operations/failed-events.md).",
 			},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
 		},

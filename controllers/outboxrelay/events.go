@@ -19,7 +19,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// recordEvents records an event when a condition turns unhealthy, changes its reason or recovers.
+// recordEvents records an event when a condition turns unhealthy, changes its reason or recovers,
+// and when the causes of FAILED events change.
 func (r *reconciler) recordEvents(relay *v1beta1.OutboxRelay, before, after v1beta1.OutboxRelayStatus) {
 	recorded := map[string]bool{}
 	for _, info := range conditions.Catalog {
@@ -28,7 +29,7 @@ func (r *reconciler) recordEvents(relay *v1beta1.OutboxRelay, before, after v1be
 			continue
 		}
 		was := meta.FindStatusCondition(before.Conditions, info.Name)
-		isAlreadyReported := needsAttention(was) && was.Reason == now.Reason && was.Status == now.Status
+		isAlreadyReported := needsAttention(was) && was.Reason == now.Reason && was.Status == now.Status && !hasOtherCauses(*was, *now)
 		switch {
 		case needsAttention(now) && !isAlreadyReported:
 			recorded[now.Reason] = true
@@ -48,6 +49,16 @@ func (r *reconciler) recordEvents(relay *v1beta1.OutboxRelay, before, after v1be
 		r.events.Eventf(relay, nil, corev1.EventTypeWarning, stalled.Reason, "Reconcile", "%s", stalled.Message)
 	}
 	r.recordScaleEvent(relay, before, after)
+}
+
+// hasOtherCauses reports whether the condition FailedEvents names other causes than it did.
+func hasOtherCauses(was, now metav1.Condition) bool {
+	if now.Type != v1beta1.ConditionFailedEvents {
+		return false
+	}
+	previous, _ := remedies.CausesAndSteps(was.Message)
+	causes, _ := remedies.CausesAndSteps(now.Message)
+	return causes != "" && causes != previous
 }
 
 func needsAttention(c *metav1.Condition) bool {

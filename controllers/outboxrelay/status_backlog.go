@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -136,19 +137,19 @@ func (s *relayScope) setFailedEvents(status *v1beta1.OutboxRelayStatus) {
 		s.set(status, v1beta1.ConditionFailedEvents, value, reason, message)
 	}
 	sample, known := s.observation.Newest()
+	setFailed := func(effect string) {
+		set(metav1.ConditionTrue, conditions.ReasonEventsFailed, remedies.FailedEvents(effect, s.observation.FailureCauses()))
+	}
 	halts := sample.Backlog.Failed > 0 && s.relay.Spec.Ordering.OnFailed != string(settings.Skip)
 	switch {
 	case !known:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has sampled the backlog recently")
 	case halts && s.relay.Spec.OrdersTable():
-		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
-			"some events are FAILED and block all later events: replay or discard them")
+		setFailed("some events are FAILED and block all later events")
 	case halts && sample.Backlog.Blocked > 0:
-		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
-			"some events are FAILED and block later events with the same key: replay or discard them")
+		setFailed("some events are FAILED and block later events with the same key")
 	case sample.Backlog.Failed > 0:
-		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
-			"some events are FAILED: replay or discard them")
+		setFailed("some events are FAILED")
 	case slices.Contains(status.Limits, limitFailed):
 		set(metav1.ConditionFalse, conditions.ReasonNotRecorded,
 			"the table has no FAILED status, so rejected events are retried indefinitely")

@@ -7,11 +7,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+	eventsv1 "k8s.io/api/events/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -56,6 +59,43 @@ func TestConditionsOfTheBacklog(t *testing.T) {
 	f.waitFor(v1beta1.ConditionBacklogOverLimit, metav1.ConditionUnknown, conditions.ReasonCountingStops)
 	f.change(func(s *v1beta1.OutboxRelaySpec) { s.Backlog = v1beta1.BacklogLimits{} })
 	f.wait("no limit", func(o *v1beta1.OutboxRelay) bool { return f.conditionOf(o, v1beta1.ConditionBacklogOverLimit) == nil })
+}
+
+func TestFailedEventsNamesTheCauses(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
+	failed := func(age float64, causes ...string) func(*report.Report) {
+		return func(r *report.Report) {
+			r.Backlog.Failed, r.Backlog.AgeSeconds, r.Backlog.FailureCauses = 2, age, causes
+		}
+	}
+	first, second := f.pod(o, failed(0)), f.pod(o, failed(0)) // Older relays report no causes.
+	f.startOperator()
+	f.markDeployed(1)
+	waitForText := func(text string) { f.waitForText(v1beta1.ConditionFailedEvents, conditions.ReasonEventsFailed, text) }
+	waitForText("some events are FAILED: replay or discard them")
+	f.waitFor(v1beta1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+
+	f.setReport(o, first, failed(0, "private text", problem.FailedTooLarge))
+	waitForText("among the oldest: too large for the topic, another cause. Too large for the topic: set kafka.compression")
+	message := f.conditionOf(f.get(), v1beta1.ConditionFailedEvents).Message
+	require.NotContains(t, message, "private")
+	require.Eventually(t, func() bool {
+		var list eventsv1.EventList
+		require.NoError(t, admin.List(t.Context(), &list, client.InNamespace(f.namespace)))
+		return slices.ContainsFunc(list.Items, func(e eventsv1.Event) bool { return e.Note == message && e.Type == corev1.EventTypeWarning })
+	}, waitTimeout, waitInterval)
+
+	// The newest sample has no causes, and then the same ones in another order.
+	version := f.get().ResourceVersion
+	f.setReport(o, first, failed(2, problem.FailedTooLarge, problem.FailedOther))
+	f.waitForPolls(3)
+	f.setReport(o, second, failed(0, problem.FailedOther, problem.FailedTooLarge, problem.FailedTooLarge))
+	f.waitForPolls(3)
+	require.Equal(t, version, f.get().ResourceVersion)
+	require.Equal(t, 2, f.countEvents(conditions.ReasonEventsFailed))
 }
 
 func TestStatusListsTableLimits(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -30,7 +31,7 @@ func addCloudEvent(e *event.Event, source, eventType string) *event.Outcome {
 		if e.Payload == nil {
 			return nil // Send the tombstone without attributes, because SDKs refuse an incomplete set.
 		}
-		return reject("the event has no CloudEvents type: the column or header of cloudEvents.typeFrom is missing or empty")
+		return reject(problem.WhyNoEventType + "the column or header of cloudEvents.typeFrom is missing or empty")
 	}
 	var createdAt string
 	if !e.CreatedAt.IsZero() {

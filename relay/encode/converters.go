@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/encode/registry"
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -108,7 +109,7 @@ func (f *framer) scalarAvro(ctx context.Context, e *event.Event, what, suffix st
 	if found == nil {
 		subject := at.topic + suffix
 		if len(subject) > maxSubjectBytes || !subjectName.MatchString(subject) {
-			return nil, reject("the event's topic is not valid in a subject: use letters, digits, '.', '_' and '-'")
+			return nil, reject(problem.WhyTopicNotInSubject + "use letters, digits, '.', '_' and '-'")
 		}
 		found = f.lookUp(ctx, at, registry.KeyOf(subject, *f.settings.SchemaRegistry, f.settings.Encoding))
 	}
@@ -122,7 +123,7 @@ func (f *framer) scalarAvro(ctx context.Context, e *event.Event, what, suffix st
 		case found.failure != nil:
 			return nil, wait(e, found.failure)
 		default:
-			return nil, reject(fmt.Sprintf("the %s does not fit schema %d of subject %q: %v",
+			return nil, reject(fmt.Sprintf(problem.WhyScalarMisfit,
 				what, found.schema.ID, found.key.Subject, err))
 		}
 	}

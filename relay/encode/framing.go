@@ -91,7 +91,7 @@ func (f *framer) frame(ctx context.Context, e *event.Event, recordName string) *
 	case !isUnknownID(known.failure):
 		return wait(e, known.failure)
 	}
-	const reason = "the payload begins with a zero byte, but not with the id of a schema that the registry shows to this login; " +
+	const reason = problem.WhyUnknownFrame + "that the registry shows to this login; " +
 		"for unframed Avro, set schemaRegistry.avroInput to Binary"
 	return cmp.Or(f.waitIfHidden(ctx, e, recordName, known.failure), reject(reason))
 }
@@ -107,7 +107,7 @@ func (f *framer) frameUnlessFramed(ctx context.Context, e *event.Event, recordNa
 	if ownID, _ := registry.FramedID(framed.Payload); refusal != nil || id <= ownID {
 		switch known := f.lookUpID(ctx, id); {
 		case known.failure == nil && known.schema.Frames(e.Payload) && refusal == nil:
-			return f.waitForPinOr(ctx, e, recordName, reject("the payload is valid both as framed and as unframed Avro; "+
+			return f.waitForPinOr(ctx, e, recordName, reject(problem.WhyAmbiguousFrame+
 				"if the application frames it, remove schemaRegistry.avroInput"))
 		case known.failure == nil && known.schema.Frames(e.Payload):
 			return nil
@@ -166,7 +166,7 @@ func (f *framer) waitIfHidden(ctx context.Context, e *event.Event, recordName st
 	if mayLackPermission {
 		return &event.Outcome{
 			Kind:   event.RetriableError,
-			Reason: unknownID.Err.Error() + ": its id is unknown, or this login may not read its subject",
+			Reason: fmt.Sprintf(problem.WhySchemaHidden, unknownID.Err),
 		}
 	}
 	return nil
@@ -185,10 +185,10 @@ func (f *framer) lookUpSubject(ctx context.Context, e *event.Event, recordName s
 	}
 	subject := config.SubjectStrategy.Subject(at.topic, recordName)
 	if recordName == "" && config.SubjectStrategy != settings.SubjectByTopic {
-		return nil, reject("the event has no record name: the column or header of schemaRegistry.recordNameFrom is missing or empty")
+		return nil, reject(problem.WhyNoRecordName + "the column or header of schemaRegistry.recordNameFrom is missing or empty")
 	}
 	if len(subject) > maxSubjectBytes || !subjectName.MatchString(subject) {
-		return nil, reject("the event's topic or record name is not valid in a subject: use letters, digits, '.', '_', '$' and '-'")
+		return nil, reject(problem.WhyNameNotInSubject + "use letters, digits, '.', '_', '$' and '-'")
 	}
 	return f.lookUp(ctx, at, registry.Key{Subject: subject}), nil
 }
@@ -213,7 +213,7 @@ func (f *framer) encode(ctx context.Context, e *event.Event, recordName string) 
 	case err == nil && found.schema != nil:
 		return nil
 	case limit.IsExceeded(err):
-		return reject("the payload is past a limit: " + err.Error())
+		return reject(problem.WhyPayloadPastLimit + err.Error())
 	case found.failure != nil:
 		return wait(e, found.failure)
 	}
@@ -225,7 +225,7 @@ func (f *framer) encode(ctx context.Context, e *event.Event, recordName string) 
 			return wait(e, failure)
 		}
 	}
-	return reject(fmt.Sprintf("the payload does not fit schema %d of subject %q: %v", found.schema.ID, found.key.Subject, err))
+	return reject(fmt.Sprintf(problem.WhyPayloadMisfit, found.schema.ID, found.key.Subject, err))
 }
 
 // leaveUnframed lets a payload that is a whole CloudEvent pass unchanged, because CloudEvents SDKs

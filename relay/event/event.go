@@ -295,6 +295,8 @@ type Backlog struct {
 	Blocked int
 	// BlockedBy are the ids of some FAILED rows that block others.
 	BlockedBy []string
+	// FailureCauses are those of the oldest FAILED rows; see problem.FailureCauses.
+	FailureCauses []string
 	// EstimatedRows estimates Eligible plus Blocked once their sum reaches Cap; 0: there is no
 	// estimate.
 	EstimatedRows int64

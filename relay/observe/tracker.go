@@ -333,6 +333,7 @@ func (t *Tracker) backlog() *report.Backlog {
 		Cap:                      int64(b.Cap),
 		Blocked:                  int64(b.Blocked),
 		BlockedBy:                b.BlockedBy,
+		FailureCauses:            b.FailureCauses,
 		EstimatedRows:            b.EstimatedRows,
 		EventsInDoubt:            t.mu.inDoubt,
 		ArrivalsPerMinute:        t.mu.arrivals,

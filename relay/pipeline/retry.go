@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // RetryPolicy applies to events that the broker refuses individually.
@@ -24,7 +25,7 @@ type plan struct {
 }
 
 // mayBePublished is the last error of a poison event that the broker never acknowledges.
-const mayBePublished = "a healthy broker did not acknowledge this event, which was sent alone; it may have been published"
+const mayBePublished = problem.WhyUnacknowledged + "; it may have been published"
 
 // plan maps outcomes to settlements. With unackedByHealthyBroker, an unknown outcome counts as an
 // attempt, which eventually isolates the poison event. jitter returns a number in [0, 1).

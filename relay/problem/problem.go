@@ -6,6 +6,8 @@
 // reasons and messages, the labels of relayfleet_table_findings and the tables of
 // docs/reference/findings.md and docs/reference/conditions.md derive from them.
 //
+// failures.go has the errors that relays store in FAILED rows, and the causes that they stand for.
+//
 // To add a problem, write its row, and return its code from the check that finds it. Then update
 // the docs:
 //

@@ -25,9 +25,9 @@ const partitionRetryTime, unknownChunkRetryTime = 300 * time.Millisecond, 700 * 
 func (d *delivery) unusable(name string) (event.Outcome, bool) {
 	switch {
 	case name == "":
-		return event.Outcome{Kind: event.PermanentError, Reason: "the event names no topic, and the fleet has none"}, true
+		return event.Outcome{Kind: event.PermanentError, Reason: problem.WhyNoTopic}, true
 	case name != d.config.Topic && !wire.IsLegalName(name):
-		return event.Outcome{Kind: event.PermanentError, Reason: "the event's own topic has an invalid name"}, true
+		return event.Outcome{Kind: event.PermanentError, Reason: problem.WhyIllegalTopic}, true
 	default:
 		return d.config.Cluster.topics.cached(allPartitions(name))
 	}
@@ -151,17 +151,17 @@ func (d *delivery) postpone(f topicFailure, standing standing) bool {
 func eventTopicOutcome(topic string, err error) event.Outcome {
 	switch wire.Classify(err).Code {
 	case problem.TopicMissing:
-		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic does not exist"}
+		return event.Outcome{Kind: event.RetriableError, Reason: problem.WhyTopicMissing}
 	case problem.TopicForbidden:
 		return event.Outcome{
 			Kind: event.RetriableError,
-			Reason: fmt.Sprintf("the broker does not let the relay write to the event's own topic %q: grant Write and Describe on it",
+			Reason: fmt.Sprintf(problem.WhyTopicForbidden+"%q: grant Write and Describe on it",
 				topic),
 		}
 	default:
 		return event.Outcome{
 			Kind:   event.RetriableError,
-			Reason: "the event's own topic cannot be written to now: " + wire.BrokerReason(err),
+			Reason: problem.WhyTopicRefuses + wire.BrokerReason(err),
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -86,7 +87,7 @@ func (d *delivery) enqueue(to wire.TopicPartition, limit int, events []int, inhe
 func (d *delivery) rejectOversize() {
 	for i := range d.records {
 		if record := &d.records[i]; d.isUnsent(i) && record.size() > d.config.maxRequestBytes {
-			reason := fmt.Sprintf("the record exceeds the broker's request limit of %d bytes before compression", d.config.maxRequestBytes)
+			reason := fmt.Sprintf(problem.WhyOverRequestLimit, d.config.maxRequestBytes)
 			d.outcomes[i] = event.Outcome{Kind: event.PermanentError, Reason: reason + d.sizeDetail(record, 0)}
 		}
 	}

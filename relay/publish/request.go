@@ -9,6 +9,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
@@ -241,7 +242,7 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 		q.chunks[0] = d.rechunk(c.events)
 		return nil
 	case errors.Is(result.err, sarama.ErrPolicyViolation) && len(namedRecords(result.block, len(c.events))) > 0:
-		d.isolate(q, result, event.Outcome{Kind: event.RetriableError, Reason: "the record violates a policy of the broker"})
+		d.isolate(q, result, event.Outcome{Kind: event.RetriableError, Reason: problem.WhyBrokerPolicy})
 		return nil
 	case v.Class == wire.ClassEvent:
 		d.isolate(q, result, event.Outcome{Kind: v.Kind, Reason: v.Reason})

@@ -9,6 +9,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
@@ -97,7 +98,7 @@ func (d *delivery) applyTooLarge(q *queue, r *request) {
 	if len(r.chunks) > 1 || len(c.events) > 1 {
 		return
 	}
-	reason := fmt.Sprintf("the record is larger than the broker's request limit: it closes the connection above about %d bytes",
+	reason := fmt.Sprintf(problem.WhyClosesConnection,
 		d.config.Cluster.requests.measured().Accepted)
 	d.outcomes[c.events[0]] = event.Outcome{Kind: event.PermanentError, Reason: reason + d.sizeDetail(&d.records[c.events[0]], 0)}
 	d.newlyRefused = true

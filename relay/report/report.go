@@ -237,6 +237,9 @@ type Backlog struct {
 	Cap                      int64   `json:"cap"`
 	// BlockedBy are ids of FAILED rows, and may be incomplete.
 	BlockedBy []string `json:"blockedBy,omitempty"`
+	// FailureCauses are the causes of the oldest FAILED rows, from problem.FailureCauses. It is empty
+	// if they are unknown.
+	FailureCauses []string `json:"failureCauses,omitempty"`
 	// EstimatedRows estimates Eligible plus Blocked once counting has stopped at Cap, or is 0.
 	EstimatedRows int64 `json:"estimatedRows,omitempty"`
 	// EventsInDoubt counts the possible duplicates since the table's journal was created. It is nil
@@ -328,6 +331,11 @@ func Encode(r Report) ([]byte, error) {
 			r.Ownership = &short
 			return Encode(r)
 		}
+	}
+	if len(data) > MaxBytes && r.Backlog != nil && len(r.Backlog.FailureCauses) > 0 {
+		r.Backlog = new(*r.Backlog)
+		r.Backlog.FailureCauses = nil
+		return Encode(r)
 	}
 	if len(data) > MaxBytes {
 		return nil, fmt.Errorf("encode report: %d bytes are more than %d", len(data), MaxBytes)

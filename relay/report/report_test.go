@@ -31,6 +31,7 @@ func TestTheLargestReportFits(t *testing.T) {
 			AgeSeconds: 1 / 3.0, OldestEligibleAgeSeconds: 1e7 / 3.0, OldestUnsentAgeSeconds: 1e7 / 3.0, SampledAt: time.Now(),
 			Eligible: big, InFlight: big, ExpiredLeases: big, Failed: big, Cap: big, ArrivalsPerMinute: new(1e7 / 3.0),
 			Blocked: big, Inserted: &most, ActiveKeys: &big, TableBytes: &most, SpareConnections: &most, EventsInDoubt: &most,
+			FailureCauses: problem.FailureCauses(),
 		},
 		Rates: Rates{
 			Published: big, Retried: big, Failed: big, Released: big, Reclaimed: big, Stale: big, MovedByConsumer: big,

@@ -32,9 +32,7 @@ func nextStep(relay *v1beta1.OutboxRelay, c conditions.Problem) string {
 	case conditions.ReasonBlockedByRetries:
 		return "See why the earlier event was refused with " + command("logs", relay, "") + "."
 	case conditions.ReasonEventsFailed:
-		return fmt.Sprintf("List the FAILED events and their errors with %s. Fix the cause and run %s, or discard an event with %s.",
-			command("failed list", relay, ""), command("replay", relay, " --reason TEXT"),
-			command("discard", relay, " --id ID --reason TEXT"))
+		return failedStep(relay)
 	case conditions.ReasonTopicUnavailable:
 		return topicStep(relay)
 	case conditions.ReasonBacklogOverTarget, conditions.ReasonTooManyRows:
@@ -62,6 +60,25 @@ func nextStep(relay *v1beta1.OutboxRelay, c conditions.Problem) string {
 func hasReason(relay *v1beta1.OutboxRelay, condition, reason string) bool {
 	c := meta.FindStatusCondition(relay.Status.Conditions, condition)
 	return c != nil && c.Reason == reason
+}
+
+// causesAndSteps returns what the condition FailedEvents says about the causes, or "".
+func causesAndSteps(relay *v1beta1.OutboxRelay) (causes, steps string) {
+	c := meta.FindStatusCondition(relay.Status.Conditions, v1beta1.ConditionFailedEvents)
+	if c == nil {
+		return "", ""
+	}
+	return remedies.CausesAndSteps(c.Message)
+}
+
+func failedStep(relay *v1beta1.OutboxRelay) string {
+	list, replay := command("failed list", relay, ""), command("replay", relay, " --reason TEXT")
+	discard := command("discard", relay, " --id ID --reason TEXT")
+	if _, steps := causesAndSteps(relay); steps != "" {
+		return fmt.Sprintf("%s, or with %s or %s. To see each error, run %s.", steps, replay, discard, list)
+	}
+	return fmt.Sprintf("List the FAILED events and their errors with %s. Fix the cause and run %s, or discard an event with %s.",
+		list, replay, discard)
 }
 
 func indexStep(relay *v1beta1.OutboxRelay) string {

@@ -9,6 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/decoding"
+	"github.com/relayfleet/relayfleet/controllers/remedies"
 )
 
 // State is a fleet's health in one word.
@@ -48,6 +49,10 @@ func withAdvice(relay *v1beta1.OutboxRelay, p conditions.Problem) Problem {
 	// A warning changes only the reason of a healthy condition, which leaves its time as it was.
 	if p.Type != "" && !conditions.IsUnhealthy(&p.Condition) {
 		p.LastTransitionTime = metav1.Time{}
+	}
+	// With ordering mode Table, the problem comes from the condition Publishing, which has no causes.
+	if causes, _ := causesAndSteps(relay); p.Reason == conditions.ReasonEventsFailed && causes != "" {
+		p.Message = remedies.WithCauses(p.Message, causes)
 	}
 	return Problem{
 		State:     p.State,

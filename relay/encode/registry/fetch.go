@@ -184,10 +184,10 @@ func (r *Registry) explain(key Key, err error) *problem.Problem {
 	}
 	if isNotFound(err) {
 		return problem.WithCode(problem.SubjectMissing,
-			fmt.Errorf("the schema registry does not have %s, or hides it from this login", name))
+			fmt.Errorf(problem.WhySchemaMissing, name))
 	}
 	if unusable, ok := errors.AsType[unusableError](err); ok {
-		return problem.WithCode(problem.SchemaUnusable, fmt.Errorf("the schema of %s cannot be used: %.300w", name, unusable))
+		return problem.WithCode(problem.SchemaUnusable, fmt.Errorf(problem.WhySchemaUnusable+"%.300w", name, unusable))
 	}
 	p := explainRequest(err)
 	return problem.WithCode(p.Code, fmt.Errorf("read %s: %w", name, p.Err), p.Details...)

@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 const (
@@ -146,7 +147,7 @@ func (row refusingRow) reason() (reason, message string) {
 	cause := "PostgreSQL fails to update it"
 	switch {
 	case !ok:
-		return "the row cannot be claimed", ""
+		return problem.WhyUnclaimable, ""
 	case server.ConstraintName != "":
 		cause = fmt.Sprintf("it violates the constraint %q", server.ConstraintName)
 	case sqlstore.IsCausedByTrigger(row.err):
@@ -154,7 +155,7 @@ func (row refusingRow) reason() (reason, message string) {
 	case sqlstore.IsEncodingError(row.err):
 		cause = "its id or partition key cannot be converted to the encoding UTF-8"
 	}
-	return fmt.Sprintf("the row cannot be claimed: %s (SQLSTATE %s)", cause, server.Code), message
+	return fmt.Sprintf(problem.WhyUnclaimable+": %s (SQLSTATE %s)", cause, server.Code), message
 }
 
 // searchTime is how long one Claim searches for refusing rows. It may exceed that to find the first

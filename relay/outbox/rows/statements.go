@@ -100,6 +100,7 @@ func (c Config) usages(l sqlstore.Layout) []sqlstore.Usage {
 		use("backlog_capacity", true),
 		use("backlog_ordered", byKey, "queue", "suspects", "ordered", "halted"),
 		use("backlog_blockers", byKey && c.Order.Halt && hasFailed, "queue", "halted", "failed", "ordered"),
+		use("backlog_failures", hasFailed && c.Mapping.LastError != "", "failed"),
 		use("backlog_estimate", true),
 		use("backlog_recount", true, "queue"),
 		use("audit_head", true, "queue", "ordered", "halted"),

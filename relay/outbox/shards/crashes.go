@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/poison"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // This file reads and writes the crash table for package poison.
@@ -167,9 +168,6 @@ func (c *claim) passed(s *scan) int {
 	return passed
 }
 
-// unacknowledged is the error that delayUnacknowledged stores in the row.
-const unacknowledged = "a healthy broker did not acknowledge this event, which was sent alone"
-
 // failPoison marks an event as FAILED that has used up its attempts and was alone in the last
 // crash.
 func (c *connection) failPoison(ctx context.Context, claim *claim) error {
@@ -211,7 +209,7 @@ func (c *connection) failPoison(ctx context.Context, claim *claim) error {
 // has not acknowledged. That takes the event out of the queue, so the other keys of its shard can
 // go on.
 func (s *Store) delayUnacknowledged(ctx context.Context, b event.Batch, claim *claim) (delayed bool) {
-	_, err := s.Settle(ctx, b, []event.Settlement{{Action: event.Retry, Delay: s.config.Lease, Reason: unacknowledged}})
+	_, err := s.Settle(ctx, b, []event.Settlement{{Action: event.Retry, Delay: s.config.Lease, Reason: problem.WhyUnacknowledged}})
 	if err == nil {
 		claim.scans[0].crashes.CauseRemoved(claim.request.Rows)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -71,9 +72,25 @@ func requireNoStepOverDeadDelayedRows(t *testing.T, q *queue) {
 		require.NoError(t, err)
 		require.Equal(t, []int{0, 2, 1}, []int{backlog.Eligible, backlog.Blocked, backlog.Failed})
 		require.Equal(t, []string{"1"}, backlog.BlockedBy)
+		require.Equal(t, []string{problem.FailedOther}, backlog.FailureCauses)
 		require.Empty(t, look(t, probe).OldestRows)
 	})
 	require.Less(t, w.Tuples, deadPerKind/2)
+}
+
+// With ordering.onFailed Skip, the position of a key passes its FAILED rows.
+func TestCausesIncludeSkippedRowsBehindDeadRows(t *testing.T) {
+	t.Parallel()
+	q := newMeasuredQueue(t)
+	q.StoreConfig.Order.Halt = false
+	q.Insert("a1")
+	q.Exec("UPDATE outbox SET next_attempt_at = now(), failed_at = now(), last_error = $1", problem.WhyIllegalTopic)
+	q.leaveDeadDelayedRows()
+	r := q.relayPastDeadRows()
+	q.skipLookback()
+	require.Empty(t, r.Drain())
+	q.survey(r)
+	require.Equal(t, []string{problem.FailedIllegalTopic}, q.survey(r).FailureCauses)
 }
 
 func TestRowHoldsBackItsKeyAtOnceBehindDeadRows(t *testing.T) {

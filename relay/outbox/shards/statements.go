@@ -145,6 +145,7 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("delayed_heads", true, "delayed", "halted"), use("delayed_dead", true, "delayed", "halted"),
 		use("backlog_begin", true), use("backlog", true, "shards", "due", "failed", "delayed", "halted"), use("backlog_capacity", true),
 		use("backlog_blockers", c.Order.ByKey && c.Order.Halt, "due", "halted", "failed", "delayed"),
+		use("backlog_failures", true, "failed", "halted"),
 		use("backlog_estimate", true), use("backlog_recount", true, "shards", "due", "delayed"),
 		use("audit_heads", true, "shards", "due"), use("audit_pending", true, "shards", "delayed"), use("audit_access", true),
 		use("peek", hasPosition),

@@ -3,12 +3,14 @@ package sqlstore
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -30,9 +32,9 @@ func (s *Table) SampleBacklog(
 	return b, err
 }
 
-// ExplainBacklog adds what only some samples need: an estimate where counting has stopped, and the
-// rows that block others. After an error the sample is still right without them. args are those of
-// SampleBacklog.
+// ExplainBacklog adds what only some samples need: an estimate where counting has stopped, the
+// rows that block others, and the causes of FAILED rows. After an error the sample is still right
+// without them. args are those of SampleBacklog.
 func (s *Table) ExplainBacklog(ctx context.Context, conn *pgxpool.Conn, stmts *Statements, b *event.Backlog, args pgx.NamedArgs) {
 	if counted := b.Eligible + b.Blocked; counted >= b.Cap {
 		if rows, err := s.estimateRows(ctx, conn, stmts, args); err == nil {
@@ -44,6 +46,25 @@ func (s *Table) ExplainBacklog(ctx context.Context, conn *pgxpool.Conn, stmts *S
 		maps.Copy(limited, args)
 		b.BlockedBy, _ = QueryAll(ctx, s, conn, pgx.RowTo[string], stmts.Get("backlog_blockers"), limited)
 	}
+	if b.Failed > 0 {
+		b.FailureCauses = s.failureCauses(ctx, conn, stmts, args)
+	}
+}
+
+// explainedFailures is the number of FAILED rows whose errors a sample reads.
+const explainedFailures = 10
+
+// failureCauses returns the distinct causes of the oldest FAILED rows, or nil after an error.
+func (s *Table) failureCauses(ctx context.Context, conn *pgxpool.Conn, stmts *Statements, args pgx.NamedArgs) (causes []string) {
+	if s.config.Mapping.LastError == "" {
+		return []string{problem.FailedUnrecorded}
+	}
+	lastErrors, _ := QueryAll(ctx, s, conn, pgx.RowTo[string], stmts.Get("backlog_failures"), args)
+	for _, lastError := range lastErrors {
+		causes = append(causes, problem.CauseOfFailure(lastError))
+	}
+	slices.Sort(causes)
+	return slices.Compact(causes)
 }
 
 const (

@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/limit"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Content is the part of a row that becomes an event.
@@ -58,11 +59,11 @@ func (r *Content) Event(m *outbox.Mapping, types *event.ColumnTypes, now time.Ti
 	}
 	headers, invalid := parseHeaders(r.headers)
 	if !r.identity.Valid || r.identity.String == "" {
-		invalid = "the event has no identity: a consumer could not recognise a duplicate"
+		invalid = problem.WhyNoIdentity + "a consumer could not recognise a duplicate"
 	}
 	topic, unnamed := r.topicOf(m)
 	if unnamed {
-		invalid = "a column that names the event's topic is NULL"
+		invalid = problem.WhyTopicColumnNull
 	}
 	headers = r.withColumns(m, headers)
 	return event.Event{
@@ -145,20 +146,13 @@ func Finite(t pgtype.Timestamptz) time.Time {
 	return t.Time
 }
 
-// Reasons for invalid headers. Such a row is still claimed, so that it ends FAILED and blocks no
-// other.
-const (
-	headersNotAnObject = "headers is not a JSON object"
-	headersNotUnicode  = "headers has a name or value with half of a surrogate pair, or other invalid Unicode"
-	headersPastLimit   = "headers is past a limit: "
-)
-
 const maxHeaders = 10_000
 
 var headerLimits = limit.JSON{MiB: 4, Depth: limit.Depth}
 
 // parseHeaders turns a JSON object into headers, sorted by name so that each attempt sends the same
-// record. A name may occur several times, in json as in Kafka.
+// record. A name may occur several times, in json as in Kafka. A row with invalid headers is still
+// claimed, so that it ends FAILED and blocks no other.
 func parseHeaders(data []byte) (headers []event.Header, invalid string) {
 	if len(data) == 0 || bytes.Equal(data, []byte("{}")) {
 		return nil, ""
@@ -169,18 +163,18 @@ func parseHeaders(data []byte) (headers []event.Header, invalid string) {
 		_, err = headerLimits.Check(data)
 	}
 	if err != nil {
-		return nil, headersPastLimit + err.Error()
+		return nil, problem.WhyHeadersPastLimit + err.Error()
 	}
 	if noHeaders.Match(data) {
 		return nil, ""
 	}
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	if first, err := decoder.Token(); err != nil || first != json.Delim('{') || !json.Valid(data) {
-		return nil, headersNotAnObject
+		return nil, problem.WhyHeadersNoObject
 	}
 	for count := 0; decoder.More(); count++ {
 		if count == maxHeaders {
-			return nil, fmt.Sprintf("%sit has more than %d members", headersPastLimit, maxHeaders)
+			return nil, problem.WhyHeadersPastLimit + fmt.Sprintf("it has more than %d members", maxHeaders)
 		}
 		begin := decoder.InputOffset()
 		token, _ := decoder.Token() // The object is valid.
@@ -188,7 +182,7 @@ func parseHeaders(data []byte) (headers []event.Header, invalid string) {
 		var value json.RawMessage
 		_ = decoder.Decode(&value)
 		if !isUnicode(data[begin:decoder.InputOffset()]) {
-			return nil, aboutHeader(headersNotUnicode, name)
+			return nil, aboutHeader(problem.WhyHeadersNoUnicode, name)
 		}
 		if string(value) != "null" {
 			headers = append(headers, event.Header{Key: name, Value: headerValue(value)})

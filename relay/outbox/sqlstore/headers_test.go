@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Parsing is deterministic, and an error quotes at most a header name.
@@ -72,6 +73,6 @@ func TestHeadersWithoutNamesAreRefused(t *testing.T) {
 	for _, text := range []string{`["x"]`, `"text"`, `7`, `{"a"`, `{} {}`, `a=b`} {
 		headers, invalid := parseHeaders([]byte(text))
 		require.Empty(t, headers, text)
-		require.Equal(t, headersNotAnObject, invalid, text)
+		require.Equal(t, problem.WhyHeadersNoObject, invalid, text)
 	}
 }

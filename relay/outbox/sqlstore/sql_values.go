@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Values fill the templates in sql/. Names and literals are quoted; a column or status that the
@@ -35,7 +36,8 @@ func (c Config) Values(l Layout) Values {
 		"SecondJournalTable": outbox.Table{Schema: l.SecondJournal, Name: JournalTableName}.SQL(), "OfSecondJournal": false,
 		"IDType": CastName(l.Columns[m.ID].Type), "TokenType": CastName(l.Columns[m.ClaimToken].Type),
 		"PartitionType": CastName(l.Columns[m.PartitionKey].Type), "ErrorLength": errorLength(l.Columns[m.LastError]),
-		"BacklogCap": BacklogCap, "MaxEventBytes": maxEventBytes,
+		"BacklogCap": BacklogCap, "MaxEventBytes": maxEventBytes, "ExplainedFailures": explainedFailures,
+		"WhyCrashedRelays": problem.WhyCrashedRelays, "WhyUnreadable": problem.WhyUnreadable, "WhyMarked": problem.WhyMarked,
 		"Partitioned": l.Columns[m.ID].Type != "" && !l.Columns[m.ID].Unpartitioned,
 	}.With(columnNames(m)).With(columnValues(m, l.Columns)).With(sentValues(m, l.Columns)).With(c.ordering(l)).With(l.Partitions.values(m))
 }

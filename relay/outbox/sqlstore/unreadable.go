@@ -58,7 +58,7 @@ func whyUnreadable(err error) string {
 	cause := "PostgreSQL fails to convert a value"
 	switch code := sqlState(err); {
 	case code == "":
-		return "the row cannot be read: it is too large for one response from PostgreSQL"
+		return problem.WhyUnreadable + "it is too large for one response from PostgreSQL"
 	case IsEncodingError(err):
 		cause = "it has text that cannot be converted to the encoding UTF-8"
 	case code == damagedData || code == internalError:
@@ -66,7 +66,7 @@ func whyUnreadable(err error) string {
 	case strings.HasPrefix(code, "54"):
 		cause = "a value is too large or too deeply nested to convert to text"
 	}
-	return fmt.Sprintf("the row cannot be read: %s (SQLSTATE %s)", cause, sqlState(err))
+	return fmt.Sprintf(problem.WhyUnreadable+"%s (SQLSTATE %s)", cause, sqlState(err))
 }
 
 // NarrowDown finds by bisection the items for which try fails when it gets that item alone.
@@ -91,7 +91,7 @@ func NarrowDown[T any](items []T, mayBeItem func(error) bool, try func([]T) erro
 
 func (r *Reader) readAlone(ctx context.Context, i int) error {
 	if bytes := r.Rows[i].Bytes; bytes > maxEventBytes {
-		reason := fmt.Sprintf("the event is too large: its size of %d bytes or more exceeds the limit of %d", bytes, maxEventBytes)
+		reason := fmt.Sprintf(problem.WhyEventTooLarge, bytes, maxEventBytes)
 		return r.refuse(ctx, i, reason)
 	}
 	finishOutline := r.startOutline(ctx, i)
@@ -106,7 +106,7 @@ func (r *Reader) readAlone(ctx context.Context, i int) error {
 		return r.refuse(ctx, i, whyUnreadable(err))
 	case IsTimeout(err) && isQuick && mayBeLarge:
 		outline.event.TooSlow = true
-		r.setInvalid(i, outline, "the row is too large to read: PostgreSQL ran out of time or memory, while it answered other queries")
+		r.setInvalid(i, outline, problem.WhyTooSlowToRead+"PostgreSQL ran out of time or memory, while it answered other queries")
 		return nil
 	}
 	return err

@@ -70,17 +70,17 @@ const (
 var errorCodes = map[sarama.KError]Classification{
 	// Caused by a record.
 	sarama.ErrMessageSizeTooLarge: {
-		Class: ClassEvent, Kind: event.PermanentError, Reason: "the record is larger than the topic allows",
+		Class: ClassEvent, Kind: event.PermanentError, Reason: problem.WhyLargerThanTopic,
 	},
 	sarama.ErrMessageSetSizeTooLarge: {
-		Class: ClassEvent, Kind: event.PermanentError, Reason: "the record is larger than a segment of the topic",
+		Class: ClassEvent, Kind: event.PermanentError, Reason: problem.WhyLargerThanSegment,
 	},
 	sarama.ErrInvalidRecord: {
-		Class: ClassEvent, Kind: event.PermanentError, Reason: "the broker finds the record invalid",
+		Class: ClassEvent, Kind: event.PermanentError, Reason: problem.WhyInvalidRecord,
 	},
 	// Retried later, because upgrading the topic's format fixes it.
 	sarama.ErrUnsupportedForMessageFormat: {
-		Class: ClassEvent, Kind: event.RetriableError, Reason: "the topic's message format does not allow the record",
+		Class: ClassEvent, Kind: event.RetriableError, Reason: problem.WhyMessageFormat,
 	},
 
 	// Unknown outcome. A leader also returns the first three if it appended and then lost its
@@ -217,7 +217,7 @@ func Classify(err error) Classification {
 		}
 		return Classification{Class: ClassBroker, Code: problem.Unreachable} // A hang-up, where TLS has worked before.
 	case errors.As(err, &encoding):
-		return Classification{Class: ClassEvent, Kind: event.PermanentError, Reason: "the record does not fit into a request"}
+		return Classification{Class: ClassEvent, Kind: event.PermanentError, Reason: problem.WhyNoRoomInRequest}
 	case errors.As(err, &unsent), isConnectError(err):
 		return Classification{Class: ClassBroker, Code: problem.Unreachable}
 	case errors.Is(err, sarama.ErrIncompleteResponse):

@@ -7,6 +7,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
@@ -16,6 +17,7 @@ var outcomes = []testCase{
 	{"a key is in one batch at a time", oneBatchPerKey},
 	{"a retry waits and blocks only its key", retry},
 	{"a FAILED event halts its key until a replay", failed},
+	{"the backlog has the causes of the oldest FAILED events", failureCauses},
 	{"a discard keeps the event and frees its key", discard},
 	{"the waiting events of a topic are marked as FAILED", markByTopic},
 	{"an event that is marked on its way is published once", markInFlight},
@@ -104,6 +106,20 @@ func failed(t *testing.T, f fixture) {
 	f.Insert("a5")
 	r.Await("a2 a3 a4 a5")
 	require.Empty(t, f.Unsent())
+}
+
+func failureCauses(t *testing.T, f fixture) {
+	r := f.relay()
+	require.Empty(t, r.Backlog().FailureCauses)
+	f.Insert("a1 b1 c1 d1 e1 f1 g1 h1 i1 j1 k1")
+	require.Equal(t, 11, r.Mark(""))
+	require.Equal(t, []string{problem.FailedMarked}, r.Backlog().FailureCauses)
+
+	f.Exec("UPDATE outbox SET last_error = $1, failed_at = failed_at + interval '1 hour' WHERE payload = 'a1'", problem.WhyTopicMissing)
+	f.Exec("UPDATE outbox SET last_error = $1 WHERE payload = 'k1'", problem.WhyLargerThanTopic+" (it has 9 bytes)")
+	f.Exec("UPDATE outbox SET last_error = NULL WHERE payload = 'b1'; UPDATE outbox SET last_error = 'private' WHERE payload = 'c1'")
+	require.Equal(t, []string{problem.FailedMarked, problem.FailedOther, problem.FailedTooLarge}, r.Backlog().FailureCauses,
+		"the newest is not among the ten")
 }
 
 func release(t *testing.T, f fixture) {

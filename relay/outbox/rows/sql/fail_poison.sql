@@ -16,7 +16,7 @@ WITH candidate AS MATERIALIZED (
 UPDATE {{.Table}} AS o
 SET {{.StatusColumn}} = {{.Failed}}, {{.LeaseUntil}} = NULL,
     {{- if .LastError}}
-    {{.LastError}} = left('abandoned: relays repeatedly crashed or recorded no outcome, the last one while publishing this event alone; it may have been published', {{.ErrorLength}}),
+    {{.LastError}} = left('{{.WhyCrashedRelays}} or recorded no outcome, the last one while publishing this event alone; it may have been published', {{.ErrorLength}}),
     {{- end}}
     {{.FailedTime}} = statement_timestamp()
 FROM candidate AS c

@@ -110,6 +110,13 @@ SELECT count(*) AS found, count(*) FILTER (WHERE o.ctid::text LIKE '%,1)') AS pa
 FROM "public"."outbox" AS o TABLESAMPLE SYSTEM ((SELECT percent FROM sample)) REPEATABLE (0)
 WHERE o."status" = ANY ('{"READY","INPROGRESS"}') AND ((CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp() OR starts_with(o."last_error"::text, 'postponed: '));
 
+/* relayfleet:backlog_failures */
+SELECT encode(convert_to(left(COALESCE(o."last_error"::text, ''), 500), getdatabaseencoding()), 'escape') AS error
+FROM "public"."outbox" AS o
+WHERE o."status" = 'FAILED'
+ORDER BY o."failed_at", o."id"
+LIMIT 10;
+
 /* relayfleet:backlog_recount */
 SELECT count(*) FROM (
     SELECT FROM "public"."outbox" AS o

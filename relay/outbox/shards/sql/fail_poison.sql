@@ -13,7 +13,7 @@ WITH poison AS MATERIALIZED (
 )
 UPDATE {{.Table}} AS o
 SET {{.Attempts}} = LEAST(@attempts::int8, 32766), {{.NextAttemptAt}} = @crashed_at::timestamptz, {{.FailedAt}} = statement_timestamp(),
-    {{.LastError}} = left('abandoned: relays repeatedly crashed, the last one while publishing this event alone; it may have been published', {{.ErrorLength}})
+    {{.LastError}} = left('{{.WhyCrashedRelays}}, the last one while publishing this event alone; it may have been published', {{.ErrorLength}})
 FROM poison AS c
 WHERE {{template "hasPrimaryKeyOfC" .}}
   AND (SELECT crashes FROM entry) >= @crashes::int8;

@@ -1193,6 +1193,34 @@ SELECT b.id FROM (SELECT * FROM sampled UNION ALL SELECT * FROM oldest) AS b
 GROUP BY b.id ORDER BY max(b.blocked) DESC, min(b.number)
 LIMIT @limit::int8;
 
+-- Lists the errors of the oldest FAILED rows. They are escaped, so that they can be read whatever
+-- bytes they hold.
+-- While the index of FAILED rows is full of dead rows, the statement finds the rows through the
+-- positions of their keys instead, as backlog.sql does.
+/* relayfleet:backlog_failures */
+WITH oldest AS (
+    (SELECT o."last_error"::text AS error, o."failed_at" AS failed_at, o."id" AS number
+     FROM ONLY "public"."outbox" AS o WHERE @listed_keys::int8[] IS NULL AND o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+     ORDER BY o."failed_at", o."id" LIMIT 10)
+    UNION ALL
+    (SELECT f.* FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
+        SELECT o."last_error"::text, o."failed_at", o."id"
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 10000) AS f
+     LIMIT 10000)
+    UNION ALL
+    (SELECT f.* FROM unnest(@skipped_keys::int8[], @skipped_numbers::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
+        SELECT o."last_error"::text, o."failed_at", o."id" FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" BETWEEN k.first AND k.first
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS f
+     LIMIT 10000)
+    ORDER BY failed_at, number LIMIT 10
+)
+SELECT encode(convert_to(left(COALESCE(error, ''), 500), getdatabaseencoding()), 'escape') AS error FROM oldest;
+
 -- Estimates the eligible and blocked rows from about 1,000 pages of the table. It needs no
 -- statistics, which are out of date when a backlog grows. REPEATABLE picks the same pages each
 -- time, so they stay cached and the result is steady. The column pages counts the sampled pages

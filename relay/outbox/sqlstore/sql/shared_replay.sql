@@ -24,7 +24,7 @@
 -- The error of a row that mark_failed.sql has changed. Relays that claim by shard recognize such a
 -- row by it.
 {{define "markedError" -}}
-left('marked as FAILED on request, because of its topic', {{.ErrorLength}})
+left('{{.WhyMarked}}', {{.ErrorLength}})
 {{- end}}
 
 -- True if this replay has no audit record for row o. It is a subquery on the audit table's whole

@@ -7,7 +7,7 @@ SET {{.NextAttemptAt}} = statement_timestamp(),
     {{.Attempts}} = LEAST(COALESCE(o.{{.Attempts}}, 0), 32765) + 1,
     {{- end}}
     {{- if .LastError}}
-    {{.LastError}} = left('the row cannot be read: its id, event id or partition key cannot be converted to the encoding UTF-8', {{.ErrorLength}}),
+    {{.LastError}} = left('{{.WhyUnreadable}}its id, event id or partition key cannot be converted to the encoding UTF-8', {{.ErrorLength}}),
     {{- end}}
     {{.FailedTime}} = statement_timestamp()
 WHERE o.ctid = ANY (@tids::tid[]) AND {{template "rawIdentity" .}} = ANY (@identities::bytea[])
