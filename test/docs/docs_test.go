@@ -22,9 +22,13 @@ func TestEveryCodeBlockHasAMarker(t *testing.T) {
 			if name, ok := block.Name(); ok {
 				assert.NotContains(t, names, name, "%s: duplicate name", page.Path)
 				names = append(names, name)
-			} else if script, ok := strings.CutPrefix(block.Marker, "run by: "); ok {
+			} else if list, ok := strings.CutPrefix(block.Marker, "run by: "); ok {
+				scripts := ""
+				for script := range strings.SplitSeq(list, ", ") {
+					scripts += text(t, script)
+				}
 				for command := range strings.Lines(block.Code) {
-					assert.Regexp(t, `(?m)^\s*(\w+=\S+ )*`+regexp.QuoteMeta(strings.TrimSpace(command))+`\s`, text(t, script), page.Path)
+					assert.Regexp(t, `(?m)^\s*(\w+=\S+ )*`+regexp.QuoteMeta(strings.TrimSpace(command))+`\s`, scripts, page.Path)
 				}
 			} else if block.Language != "text" {
 				t.Errorf("%s: this block has no marker:\n%s", page.Path, block.Code)

@@ -41,9 +41,8 @@ func TestDocsOfReadme(t *testing.T) {
 	s.useDatabase(name)
 	s.replace("shop", name, "orders.events", name, "kafka-bootstrap:9092", testStack.PodBrokers[0])
 	_ = testStack.Admin().DeleteTopic(t.Context(), name) // An earlier run on this cluster leaves it behind.
-	s.bash(fmt.Sprintf(`kubectl create namespace readme
-		kubectl -n readme create secret generic orders-db-app --from-literal=uri=%q
-		kubectl -n readme create secret generic orders-db-ca --from-file=ca.crt`, testStack.Database().PodURL(name, "postgres")), "")
+	s.env = append(s.env, "DATABASE_URL="+testStack.Database().PodURL(name, "postgres"))
+	s.run("readme/secrets")
 	defer s.bash("kubectl delete namespace readme", "")
 
 	s.write("orders.yaml", s.code("readme/example"))
