@@ -188,6 +188,7 @@ func (r release) testKrew(t *testing.T) {
 func (r release) testNotes(t *testing.T) {
 	notes := r.run(t, "cat notes.md")
 	require.NotEmpty(t, notes)
+	require.NotContains(t, notes, "earlier build", "the steps for builds from before the first release")
 	require.NotRegexp(t, `(?m)^##? |\]\([^):]+\)`, notes, "another section, or a relative link")
 	require.Contains(t, r.source.run(t, "cat CHANGELOG.md"), strings.ReplaceAll(notes, r.source.repository+"/blob/"+r.source.version+"/", ""))
 }
