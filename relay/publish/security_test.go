@@ -37,6 +37,7 @@ const loginLife = 5 * time.Second
 const (
 	passwords = "PASSWORDS" // TLS and a password
 	scramOnly = "SCRAM"     // SCRAM without TLS
+	tlsOnly   = "TLS"       // TLS without a login
 	mutual    = "MUTUAL"    // a certificate for each side
 	bearer    = "BEARER"    // TLS and a token
 	eventHubs = "EVENTHUBS" // TLS and a token for a namespace of Event Hubs
@@ -65,6 +66,7 @@ func startSecureCluster(t *testing.T) *secureCluster {
 			Users: map[string]string{"relay": password, "other": secretWord + "-other"},
 		},
 		{Name: scramOnly, Mechanisms: scram},
+		{Name: tlsOnly, Server: own},
 		{Name: mutual, Server: own, ClientCA: s.clients.PEM()},
 		{Name: bearer, Server: own, Mechanisms: []string{"OAUTHBEARER"}, Tokens: s.issuer.tokens(audience), MaxReauth: loginLife},
 		{Name: eventHubs, Server: own, Mechanisms: []string{"OAUTHBEARER"}, Tokens: s.issuer.tokens(eventHubsResource)},
@@ -162,7 +164,8 @@ func (s *secureCluster) servers(listener string) []string {
 func TestSecurity(t *testing.T) {
 	s := startSecureCluster(t)
 	parts := map[string]func(*testing.T, *secureCluster){
-		"logins": realLogins, "refusals": realRefusals, "wrong ports": realWrongPorts, "Azure guide": eventHubsExample,
+		"logins": realLogins, "refusals": realRefusals, "wrong ports": realWrongPorts,
+		"broker guide": brokerGuideExamples, "Azure guide": eventHubsExample,
 	}
 	if effort.Full() { // They wait for logins and tokens to expire.
 		parts["reauthentication"], parts["rotation"] = realReauthentication, realRotation
