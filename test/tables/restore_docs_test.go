@@ -168,9 +168,10 @@ func testDumpsOfEarlierVersions(t *testing.T, server *pgserver.Server, code func
 	for _, table := range []string{"journal", "crashes", "replay"} {
 		original.sql("ALTER TABLE relayfleet.relayfleet_" + table + " ALTER outbox TYPE regclass")
 	}
-	_, restore, _ := strings.Cut(code("restore/dump"), "\n")
+	// A regclass refers to the outbox, so a dump without the outbox has to leave those rows out too.
+	const withoutOutbox = "pg_dump --exclude-table=public.outbox --exclude-table-data='*.relayfleet_*'"
 	original.copyTo(newSite(t, server), code("restore/dump"))
-	original.copyTo(newSite(t, server), code("restore/without-outbox")+restore)
+	original.copyTo(newSite(t, server), strings.Replace(code("restore/dump"), "pg_dump", withoutOutbox, 1))
 	original.run(`relayfleet schema apply --database-url "$DATABASE_URL"`)
 	original.copyTo(newSite(t, server), strings.Replace(code("restore/dump"), "pg_dump", "pg_dump --table=public.outbox", 1))
 }

@@ -16,8 +16,7 @@
 // Every member claims after nearly every commit, so a second member doubles the database's work.
 // While one relay is enough, it holds the solo lock, and the others are spares: they keep their
 // sessions, but are not members (role.go). A relay that needs help holds the same lock in shared
-// mode, which keeps every relay from becoming solo. Relays of releases without spares are always
-// members.
+// mode, which keeps every relay from becoming solo.
 //
 // # Invariants
 //
