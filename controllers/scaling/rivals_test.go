@@ -47,7 +47,7 @@ func TestComparisonWithAutoscalers(t *testing.T) {
 		fmt.Fprintf(&table, "| %s%s |\n", c.name, previousCells)
 	}
 	t.Log("\n" + table.String())
-	page, err := os.ReadFile("../../docs/guides/scaling.md")
+	page, err := os.ReadFile("../../docs/contributing/scaling-simulation.md")
 	require.NoError(t, err)
-	assert.Contains(t, string(page), table.String(), "docs/guides/scaling.md has another table")
+	assert.Contains(t, string(page), table.String(), "docs/contributing/scaling-simulation.md has another table")
 }

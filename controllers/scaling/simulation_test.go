@@ -110,8 +110,7 @@ func TestSimulation(t *testing.T) {
 	table := newTable()
 	for _, p := range references {
 		hpa, ours := simulate(p.scenario, &ageHPA{}), simulate(p.scenario, newRelayfleet())
-		table.add(p.name, "autoscaler on the age, reference", p.hpa)
-		table.add("", "the same, in this simulation", hpa)
+		table.add(p.name, "autoscaler on the age", hpa)
 		table.add("", "Relayfleet", ours)
 		for i, figure := range hpa.figures() {
 			// The reference figures are rounded.

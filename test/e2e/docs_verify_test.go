@@ -26,8 +26,8 @@ func TestDocs(t *testing.T) {
 	s := newDocsShell(t)
 	s.prepareQuickstart("docs") // The demo uses shop.
 	s.finishQuickstart()
-	require.Contains(t, s.run("quickstart/plugin"), "orders")
-	checkPageOpens(t, s.code("quickstart/ui"), s.env)
+	require.Contains(t, s.bash("kubectl relayfleet status orders -n docs", ""), "orders")
+	checkPageOpens(t, s.code("ui/start"), s.env)
 	require.Contains(t, s.run("monitoring/status"), "RelaysRunning")
 	require.NotEmpty(t, s.run("scaling/message"))
 	require.Contains(t, s.run("alerts/pods"), "orders-relay-")
@@ -108,12 +108,22 @@ func (s *docsShell) requireOutput(output, block string) {
 	require.Regexp(s.t, docs.Block{Code: s.code(block)}.OutputPattern(), output, block)
 }
 
+// The record of this event must have the very bytes of its payload, whatever they escape.
+const (
+	escapedPayload = `{"note": "say \"hi\"\n", "path": "C:\\new\\table", "city": "Z\u00fcrich"}`
+	insertEvent    = `INSERT INTO outbox (event_id, key, payload, headers)
+		VALUES (gen_random_uuid(), 'order-7', '` + escapedPayload + `', '{"type": "OrderPlaced"}')`
+)
+
 func (s *docsShell) finishQuickstart() {
 	s.requireOutput(s.run("quickstart/fleet"), "quickstart/fleet-output")
-	s.run("quickstart/insert")
+	s.sql(insertEvent)
 	s.awaitStatuses("SENT")
-	require.Equal(s.t, "0", s.run("quickstart/status"))
-	s.requireOutput(s.run("quickstart/read"), "quickstart/read-output")
+	require.Equal(s.t, "0", s.sql("SELECT count(*) FROM outbox WHERE sent_at IS NULL"))
+
+	const read = `kcat -C -b kafka-bootstrap:9092 -t orders.events -c 1 -f 'key: %k\nheaders: %h\nvalue: %s\n'`
+	record := docs.Block{Code: "key: order-7\nheaders: event-id=...,type=OrderPlaced\nvalue: " + escapedPayload + "\n"}
+	require.Regexp(s.t, record.OutputPattern(), s.bash(strings.NewReplacer(s.replacements...).Replace(read), ""))
 }
 
 // checkManifests uses a dry run, because these manifests name hosted services or need other

@@ -35,7 +35,7 @@ func TestSelftestJob(t *testing.T) {
 	s.bash("kubectl -n "+name+" wait job/selftest --for=condition=Complete --timeout=1m", "")
 	require.Equal(t, "0", s.sql("SELECT count(*) FROM pg_namespace WHERE nspname ~ 'relayfleet_selftest'"))
 
-	s.run("quickstart/insert")
+	s.sql(insertEvent)
 	s.awaitStatuses("SENT")
 	s.run("selftest/remove", "remove/fleets")
 }

@@ -3,7 +3,6 @@ package integration
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -17,17 +16,6 @@ func (l *laptop) inClone(programs, code string) *program {
 	return l.start([]string{
 		"DATABASE_URL=" + l.url, "GOBIN=" + programs, "PATH=" + programs + ":" + os.Getenv("PATH"), "RELAYFLEET_LISTEN=", "RELAYFLEET_METRICS_LISTEN=",
 	}, "bash", "-ec", "cd ../..\n"+code)
-}
-
-// requireRecord runs a block that inserts an event and reads it. The record must have the very
-// bytes of the INSERT.
-func (l *laptop) requireRecord(programs, code string) {
-	l.t.Helper()
-	payload := regexp.MustCompile(`'(\{"note".*\})'`).FindStringSubmatch(code)[1]
-	for _, escape := range []string{`\"`, `\\`, `\n`, `\u`} {
-		require.Contains(l.t, payload, escape)
-	}
-	l.inClone(programs, code).requireExit(0, "\n"+payload+"\n")
 }
 
 // requireJournal shows that the relay has run with delivery ExactlyOnce.
@@ -48,6 +36,15 @@ func TestReadmeRowIsPublished(t *testing.T) {
 func TestDrainByVariablesPublishesAnEvent(t *testing.T) {
 	t.Parallel()
 	l := newLaptop(t)
-	l.requireRecord(filepath.Dir(binary), guideBlock(t, "quickstart/drain"))
+	// The record must have the very bytes of the INSERT, whatever they escape.
+	const payload = `{"note": "say \"hi\"\n", "path": "C:\\new\\table", "city": "Z\u00fcrich"}`
+	l.inClone(filepath.Dir(binary), `
+export RELAYFLEET_DATABASE_URL="$DATABASE_URL" RELAYFLEET_BROKERS=localhost:9092 RELAYFLEET_TOPIC=orders RELAYFLEET_DELIVERY=ExactlyOnce
+relayfleet relay --create --drain
+psql "$DATABASE_URL" <<'SQL'
+INSERT INTO outbox (key, payload) VALUES ('order-7', '`+payload+`');
+SQL
+relayfleet relay --drain
+kcat -C -b localhost:9092 -t orders -e`).requireExit(0, "\n"+payload+"\n")
 	l.requireJournal()
 }
