@@ -3,9 +3,10 @@
 // ids and sequence numbers.
 //
 // A producer has one Connector, which opens a Client for each session (client.go). A Client asks
-// for metadata (metadata.go) and sends records (produce.go). Classify says what an error means,
-// above all whether the records may have been appended (classify.go). messages.go words errors
-// without the secrets that a broker may echo, and steps.go adds the advice for a failed connection.
+// for the metadata of topics (metadata.go), finds their leaders (leaders.go) and sends records
+// (produce.go). Classify says what an error means, above all whether the records may have been
+// appended (classify.go). messages.go words errors without the secrets that a broker may echo, and
+// steps.go adds the advice for a failed connection.
 //
 // # Deadlines
 //
