@@ -28,8 +28,11 @@ func nonEmpty(values ...string) []string {
 	return slices.DeleteFunc(values, func(value string) bool { return value == "" })
 }
 
-// Allows says whether settings with the mark own agree with m, which an index shows. Settings may
-// add a status for FAILED rows where there was none.
+// Allows says whether an index that was built for the mark m also fits own, which is usually the
+// mark of the settings. Both must name the same columns and the same statuses for waiting rows.
+//
+// The status for FAILED rows only counts if m has any: own's must then be one of them. So settings
+// may add such a status to a table that had none, but may not change or remove it.
 func (m Mark) Allows(own Mark) bool {
 	hasSameColumns := m.SentAt == own.SentAt && m.FailedAt == own.FailedAt && m.Status == own.Status
 	keepsFailed := len(m.Failed) == 0 || (len(own.Failed) > 0 && slices.Contains(m.Failed, own.Failed[0]))
