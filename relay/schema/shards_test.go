@@ -53,7 +53,7 @@ func drain(t *testing.T, d database.Database) map[string][]string {
 		_, err = store.Settle(ctx, b, settlements)
 		require.NoError(t, err)
 		store.Finish(ctx, b, false)
-		require.NoError(t, store.FollowTable(ctx))
+		require.NoError(t, store.FollowChanges(ctx, true))
 	}
 	return sent
 }

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"reflect"
 	"slices"
 	"time"
 
@@ -21,6 +22,13 @@ type shardRelay struct {
 	// mayFail: its session was terminated, which one call may report.
 	mayFail       bool
 	poisonWaiting bool
+}
+
+// knowsDeadDelayedRows says whether the store has met many dead delayed or FAILED rows. Its backlog
+// samples then count such rows of a new key only after the next complete listing. The store doesn't
+// export this state. Reading it needs no lock, because a history runs one step at a time.
+func (r *shardRelay) knowsDeadDelayedRows() bool {
+	return reflect.ValueOf(r.store).Elem().FieldByName("deadDelayedRows").FieldByName("found").Bool()
 }
 
 type shardBatch struct {
@@ -56,7 +64,7 @@ func (m *shardMachine) balance(r *shardRelay) {
 
 func (m *shardMachine) maintain(r *shardRelay) {
 	m.note("maintain", r.name)
-	m.requireExpected(r, r.store.FollowTable(m.t.Context()))
+	m.requireExpected(r, r.store.FollowChanges(m.t.Context(), true))
 }
 
 // measure requires exact counts from the first sample. Only a store that has met many dead rows
@@ -71,7 +79,7 @@ func (m *shardMachine) measure(r *shardRelay) {
 		require.NoError(m.t, err)
 		require.GreaterOrEqual(m.t, backlog.Eligible, len(queued), "queued rows are always counted at once")
 		isBehind := backlog.Failed < len(m.withStatus(failed)) || backlog.Eligible+backlog.Blocked < len(due)
-		if isBehind && r.store.KnowsDeadDelayedRows() && time.Since(begun) < 30*time.Second {
+		if isBehind && r.knowsDeadDelayedRows() && time.Since(begun) < 30*time.Second {
 			m.note("backlog behind", r.name)
 			continue
 		}
@@ -128,7 +136,7 @@ func (m *shardMachine) surveyRepairedKeys() {
 	m.note("survey")
 	time.Sleep(500 * time.Millisecond) // A store spaces its complete listings by time.
 	for _, r := range m.relays {
-		if !r.store.KnowsDeadDelayedRows() {
+		if !r.knowsDeadDelayedRows() {
 			continue
 		}
 		if needsSearch {

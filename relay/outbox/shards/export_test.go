@@ -43,6 +43,12 @@ const (
 // SetMinListedKeys lets a few keys stand for MaxListedKeys.
 func (s *Store) SetMinListedKeys(keys int) { s.minListedKeys = keys }
 
+// FollowTable runs a tick that reads pg_locks however recent the last read is.
+func (s *Store) FollowTable(ctx context.Context) error { return s.FollowChanges(ctx, true) }
+
+// KnowsDeadDelayedRows says whether the store has met many dead delayed or FAILED rows.
+func (s *Store) KnowsDeadDelayedRows() bool { return s.deadDelayedRows.exist() }
+
 // TickAfterRead runs the tick that follows a read of pg_locks of the given duration, and says
 // whether the watermark has caught up.
 func (s *Store) TickAfterRead(ctx context.Context, took time.Duration) (hasCaughtUp bool, err error) {

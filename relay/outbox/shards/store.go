@@ -198,19 +198,22 @@ func repeat(ctx context.Context, every time.Duration, run func(context.Context) 
 	}
 }
 
-// FollowTable handles the changes that no claim would notice: writing transactions end, retries
-// become due, and published rows that were locked can be removed.
-func (s *Store) FollowTable(ctx context.Context) error { return s.followTable(ctx, true) }
+// followTableByNeed raises the watermark only as often as writersPace allows.
+func (s *Store) followTableByNeed(ctx context.Context) error {
+	session := s.liveSession()
+	return s.FollowChanges(ctx, session != nil && session.nextWriters.hasExpired())
+}
 
-func (s *Store) followTableByNeed(ctx context.Context) error { return s.followTable(ctx, false) }
-
-func (s *Store) followTable(ctx context.Context, atAnyCost bool) (err error) {
+// FollowChanges handles the changes that no claim would notice: retries become due, and published
+// rows that were locked can be removed. If readsWriters is set, it also raises the watermark past
+// the writing transactions that have ended, which takes a read of pg_locks.
+func (s *Store) FollowChanges(ctx context.Context, readsWriters bool) (err error) {
 	session := s.liveSession()
 	if session == nil || (!s.HasShards() && len(session.planner.pendingRows()) == 0) {
 		return nil
 	}
 	s.signalJournal(session)
-	if atAnyCost || session.nextWriters.hasExpired() {
+	if readsWriters {
 		err = s.advanceWatermark(ctx, session)
 	}
 	return s.HandleError("follow the table", errors.Join(err, s.findRetries(ctx, session), s.removePending(ctx, session)))

@@ -32,10 +32,6 @@ const (
 // no row below its position.
 var completeListingPace = job.Pace{Factor: 100, Max: 15 * time.Second}
 
-// KnowsDeadDelayedRows says whether the store has met many dead delayed or FAILED rows. Its backlog
-// samples then count such rows of a new key only after the next complete listing.
-func (s *Store) KnowsDeadDelayedRows() bool { return s.deadDelayedRows.exist() }
-
 // followDelayedRows lists the keys of delayed and FAILED rows while their indexes hold many dead
 // rows. Otherwise it discards the listing, and scans start at the beginning.
 func (s *Store) followDelayedRows(ctx context.Context, session *session, state surveyState) error {

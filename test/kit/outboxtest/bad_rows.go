@@ -143,7 +143,7 @@ func unreadableIDs(t *testing.T, subject Subject) {
 				clear(r.Refuse)
 				Eventually(t, "a replay without a repair fails again", func() bool {
 					if store, ok := r.store.(shardStore); ok {
-						require.NoError(t, store.FollowTable(t.Context()))
+						require.NoError(t, store.FollowChanges(t.Context(), true))
 					}
 					require.Empty(t, r.drainRows(false))
 					return len(r.listFailed(false)) == 1

@@ -30,7 +30,7 @@ type Store interface {
 type shardStore interface {
 	Finish(ctx context.Context, b event.Batch, unacked bool)
 	Balance(ctx context.Context) error
-	FollowTable(ctx context.Context) error
+	FollowChanges(ctx context.Context, readsWriters bool) error
 	FindLowRows(ctx context.Context) error
 }
 
@@ -141,7 +141,7 @@ func (r *Relay) DrainInOrder() string {
 			idle++
 		}
 		if store, ok := r.store.(shardStore); ok {
-			require.NoError(r.t, store.FollowTable(r.t.Context()))
+			require.NoError(r.t, store.FollowChanges(r.t.Context(), true))
 		}
 	}
 	return strings.Join(published, " ")

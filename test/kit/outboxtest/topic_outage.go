@@ -17,7 +17,7 @@ func topicOutage(t *testing.T, f fixture) {
 		var b event.Batch
 		Eventually(t, "the retry is claimed", func() bool {
 			if store, ok := r.store.(shardStore); ok {
-				require.NoError(t, store.FollowTable(t.Context()))
+				require.NoError(t, store.FollowChanges(t.Context(), true))
 			}
 			b = r.Claim()
 			return len(b.Events) > 0
