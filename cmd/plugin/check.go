@@ -131,10 +131,12 @@ func (r *checkResult) checkAsRelay(manifest *unstructured.Unstructured) (relay *
 	if err == nil {
 		parsed, err = settings.Parse(rendered.Content)
 	}
-	if err != nil {
-		for problem := range strings.SplitSeq(strings.TrimPrefix(err.Error(), "settings: "), "\n") {
-			r.problems = append(r.problems, "relay: "+problem)
-		}
+	problems := settings.Problems(err)
+	for _, problem := range problems {
+		r.problems = append(r.problems, "relay: "+problem.Error())
+	}
+	if err != nil && len(problems) == 0 {
+		r.problems = append(r.problems, "relay: "+err.Error())
 	}
 	return relay, parsed, err == nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // checkSettings returns the errors for which the operator would report SettingsInvalid. It skips
@@ -25,11 +26,14 @@ func checkSettings(object *unstructured.Unstructured, known []string) (problems 
 	if err == nil {
 		return nil
 	}
-	for problem := range strings.SplitSeq(strings.TrimPrefix(err.Error(), "settings: "), "\n") {
-		path, _, _ := strings.Cut(problem, ":")
-		field, _, _ := strings.Cut(path, ".")
+	found := settings.Problems(err)
+	if len(found) == 0 {
+		return []string{"spec: " + err.Error()}
+	}
+	for _, problem := range found {
+		field, _, _ := strings.Cut(problem.Path, ".")
 		if !slices.ContainsFunc(known, func(other string) bool { return strings.Contains(other, field) }) {
-			problems = append(problems, "spec."+problem)
+			problems = append(problems, "spec."+problem.Error())
 		}
 	}
 	return problems

@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/admission"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // admit returns the API server's answer to a dry run, or else the operator's objection to the
@@ -46,8 +47,9 @@ func settingsProblems(t require.TestingT, stored *unstructured.Unstructured) err
 	require.NoError(t, yaml.Unmarshal(must(yaml.Marshal(stored)), &relay))
 	_, err := resources.RenderSettings(&relay)
 	if err != nil {
-		for problem := range strings.Lines(strings.TrimPrefix(err.Error(), "settings: ")) {
-			require.Regexp(t, `^(mapping|ordering|priority|retention|delivery|database\.pooling)\b`, problem)
+		require.NotEmpty(t, settings.Problems(err), err.Error())
+		for _, problem := range settings.Problems(err) {
+			require.Regexp(t, `^(mapping|ordering|priority|retention|delivery|database\.pooling)\b`, problem.Error())
 		}
 	}
 	return err

@@ -37,7 +37,7 @@ func decode(data []byte, target any) error {
 	// The check above decodes each value on its own, and so misses a few type errors, such as a
 	// number given for a string field of an embedded struct.
 	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return errors.Join(&problem{strings.TrimPrefix(mismatch.Field, "Settings."), "must be " + describe(mismatch.Type)})
+		return errors.Join(Problem{strings.TrimPrefix(mismatch.Field, "Settings."), "must be " + describe(mismatch.Type)})
 	}
 	return SyntaxError(err)
 }

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
@@ -51,17 +50,11 @@ func isSet(tree map[string]any, path string) bool {
 	return set && !isDeeper
 }
 
-// keysOf returns the paths of joined problems. A problem within a list counts for the whole list.
+// keysOf returns the paths of the problems. A problem within a list counts for the whole list.
 func keysOf(err error) (paths []string) {
-	joined, isJoined := err.(interface{ Unwrap() []error })
-	if !isJoined {
-		return nil
-	}
-	for _, err := range joined.Unwrap() {
-		if p, ok := errors.AsType[*problem](err); ok {
-			path, _, _ := strings.Cut(p.path, "[")
-			paths = append(paths, path)
-		}
+	for _, p := range Problems(err) {
+		path, _, _ := strings.Cut(p.Path, "[")
+		paths = append(paths, path)
 	}
 	slices.Sort(paths)
 	return slices.Compact(paths)

@@ -64,14 +64,9 @@ func (s Settings) withKnownPreset() Settings {
 
 type problems []error
 
-// problem is one value that is not accepted.
-type problem struct{ path, text string }
-
-func (p *problem) Error() string { return p.path + ": " + p.text }
-
 func (p *problems) check(ok bool, path, format string, args ...any) {
 	if !ok {
-		*p = append(*p, &problem{path, fmt.Sprintf(format, args...)})
+		*p = append(*p, Problem{path, fmt.Sprintf(format, args...)})
 	}
 }
 
