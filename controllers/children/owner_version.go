@@ -72,17 +72,17 @@ func outdatedOwner(child client.Object) *metav1.OwnerReference {
 }
 
 // Reconcile updates one child. PodMonitors are not watched, so a fleet's is updated along with the
-// Deployment of the same name.
+// Deployment of the same name. It comes first, because a restarted operator only returns to a
+// Deployment that is still outdated.
 func (r ownerVersions) Reconcile(ctx context.Context, child outdatedChild) (reconcile.Result, error) {
-	if err := r.update(ctx, r.client, child.key, child.kind.DeepCopyObject().(client.Object)); err != nil {
-		return reconcile.Result{}, err
+	if _, isDeployment := child.kind.(*appsv1.Deployment); isDeployment {
+		monitor := &unstructured.Unstructured{}
+		monitor.SetGroupVersionKind(resources.PodMonitorKind)
+		if err := r.update(ctx, r.live, child.key, monitor); err != nil {
+			return reconcile.Result{}, err
+		}
 	}
-	if _, isDeployment := child.kind.(*appsv1.Deployment); !isDeployment {
-		return reconcile.Result{}, nil
-	}
-	monitor := &unstructured.Unstructured{}
-	monitor.SetGroupVersionKind(resources.PodMonitorKind)
-	return reconcile.Result{}, r.update(ctx, r.live, child.key, monitor)
+	return reconcile.Result{}, r.update(ctx, r.client, child.key, child.kind.DeepCopyObject().(client.Object))
 }
 
 func (r ownerVersions) update(ctx context.Context, from client.Reader, key client.ObjectKey, child client.Object) error {

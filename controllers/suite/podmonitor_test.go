@@ -1,13 +1,19 @@
 package suite
 
 import (
+	"errors"
+	"net/http"
+	"path"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1beta1"
@@ -35,6 +41,36 @@ func podMonitors() *apiextensionsv1.CustomResourceDefinition {
 	}
 }
 
+func emptyPodMonitor() *unstructured.Unstructured {
+	monitor := &unstructured.Unstructured{}
+	monitor.SetGroupVersionKind(resources.PodMonitorKind)
+	return monitor
+}
+
+func (f *fixture) definitions() client.Client {
+	scheme := runtime.NewScheme()
+	require.NoError(f, apiextensionsv1.AddToScheme(scheme))
+	return must(client.New(adminConfig, client.Options{Scheme: scheme}))
+}
+
+func (f *fixture) servesPodMonitors() bool {
+	return admin.List(f.Context(), listOf(emptyPodMonitor()), client.InNamespace(f.namespace)) == nil
+}
+
+func (f *fixture) installPodMonitors() {
+	require.NoError(f, f.definitions().Create(f.Context(), podMonitors()))
+	require.Eventually(f, f.servesPodMonitors, waitTimeout, waitInterval)
+}
+
+func (f *fixture) removePodMonitors() {
+	definitions := f.definitions()
+	require.NoError(f, definitions.Delete(f.Context(), podMonitors()))
+	require.Eventually(f, func() bool {
+		err := definitions.Get(f.Context(), client.ObjectKeyFromObject(podMonitors()), podMonitors())
+		return apierrors.IsNotFound(err) && !f.servesPodMonitors()
+	}, waitTimeout, waitInterval)
+}
+
 // The relays run whether or not the cluster has the kind, and the mistake is named.
 func TestPodMonitorFollowsSpec(t *testing.T) {
 	t.Parallel()
@@ -44,18 +80,8 @@ func TestPodMonitorFollowsSpec(t *testing.T) {
 	f.markDeployed(1)
 	f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonPodMonitorUnknown)
 
-	scheme := runtime.NewScheme()
-	require.NoError(t, apiextensionsv1.AddToScheme(scheme))
-	definitions, err := client.New(adminConfig, client.Options{Scheme: scheme})
-	require.NoError(t, err)
-	require.NoError(t, definitions.Create(t.Context(), podMonitors()))
-	monitor := &unstructured.Unstructured{}
-	monitor.SetGroupVersionKind(resources.PodMonitorKind)
-	served := func() bool {
-		err := admin.List(t.Context(), listOf(monitor), client.InNamespace(f.namespace))
-		return err == nil
-	}
-	require.Eventually(t, served, waitTimeout, waitInterval)
+	f.installPodMonitors()
+	monitor := emptyPodMonitor()
 
 	f.change(func(s *v1beta1.OutboxRelaySpec) {
 		s.PodMonitor.IntervalSeconds, s.PodMonitor.Labels = 15, map[string]v1beta1.LabelValue{"release": "prometheus"}
@@ -74,15 +100,55 @@ func TestPodMonitorFollowsSpec(t *testing.T) {
 	o := f.change(func(s *v1beta1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 20 })
 	require.Eventually(t, func() bool { return f.child(monitor) && metav1.IsControlledBy(monitor, o) }, waitTimeout, waitInterval)
 
-	require.NoError(t, definitions.Delete(t.Context(), podMonitors()))
-	require.Eventually(t, func() bool { return !served() }, waitTimeout, waitInterval)
+	f.removePodMonitors()
 	f.change(func(s *v1beta1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 30 })
 	f.waitFor(v1beta1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonPodMonitorUnknown)
-	require.NoError(t, definitions.Create(t.Context(), podMonitors()))
+	f.installPodMonitors()
 	require.Eventually(t, func() bool { return f.child(monitor) }, waitTimeout, waitInterval)
 
 	f.change(func(s *v1beta1.OutboxRelaySpec) { s.PodMonitor = v1beta1.PodMonitor{} })
 	require.Eventually(t, func() bool { return !f.child(monitor) }, waitTimeout, waitInterval)
+}
+
+// The fleet is already deleted, so only its Deployment leads the next operator to the PodMonitor.
+// The test does not run beside the others, because one of them needs a cluster without the kind.
+func TestPodMonitorGetsItsOwnerVersionIfTheOperatorDiesHalfway(t *testing.T) {
+	f := newFixture(t)
+	f.installPodMonitors()
+	defer f.removePodMonitors()
+	deployment, monitor := f.foreignDeployment("orders-relay"), emptyPodMonitor()
+	for _, child := range []client.Object{deployment, monitor} {
+		child.SetNamespace(f.namespace)
+		child.SetName(deployment.Name)
+		child.SetLabels(map[string]string{resources.LabelManagedBy: resources.FieldOwner})
+		child.SetOwnerReferences([]metav1.OwnerReference{
+			{APIVersion: v1beta1.GroupVersion.Group + "/v1alpha1", Kind: "OutboxRelay", Name: "orders", UID: "gone", Controller: new(true)},
+		})
+		f.create(child)
+	}
+
+	var patches atomic.Int32
+	f.account = rest.CopyConfig(operator)
+	f.account.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return roundTripper(func(request *http.Request) (*http.Response, error) {
+			patchesChild := request.Method == http.MethodPatch && path.Base(request.URL.Path) == "orders-relay"
+			if patchesChild && patches.Add(1) > 1 {
+				return nil, errors.New("the operator has died")
+			}
+			return next.RoundTrip(request)
+		})
+	})
+	stop := f.startOperator()
+	require.Eventually(t, func() bool { return patches.Load() > 1 }, waitTimeout, waitInterval)
+	stop()
+
+	f.account = nil
+	f.startOperator()
+	isUpdated := func(child client.Object) bool {
+		return f.child(child) && metav1.GetControllerOf(child).APIVersion == v1beta1.GroupVersion.String()
+	}
+	require.Eventually(t, func() bool { return isUpdated(deployment) }, waitTimeout, waitInterval)
+	require.True(t, isUpdated(monitor), "the PodMonitor still names its owner as v1alpha1")
 }
 
 func listOf(object *unstructured.Unstructured) *unstructured.UnstructuredList {
