@@ -166,10 +166,8 @@ func (v *statusView) noFleets() string { return "There are " + noFleetsIn(v.scop
 type fleetStatus struct {
 	fleet.Summary `json:",inline"`
 
-	// SummaryState equals State. The manual tells scripts to read it.
-	SummaryState fleet.State            `json:"summaryState"`
-	Scaling      *v1beta1.ScalingStatus `json:"scaling,omitempty"`
-	relay        *v1beta1.OutboxRelay
+	Scaling *v1beta1.ScalingStatus `json:"scaling,omitempty"`
+	relay   *v1beta1.OutboxRelay
 }
 
 func (f fleetStatus) key() string { return f.Namespace + "/" + f.Name }
@@ -179,7 +177,7 @@ func statusesOf(relays []*v1beta1.OutboxRelay, now time.Time, absent fleet.Absen
 	fleets := make([]fleetStatus, 0, len(relays))
 	for _, relay := range relays {
 		summary := fleet.Summarize(relay, now).WithOperators(absent).WithFlags(flags)
-		fleets = append(fleets, fleetStatus{summary, summary.State, relay.Status.Scaling, relay})
+		fleets = append(fleets, fleetStatus{summary, relay.Status.Scaling, relay})
 	}
 	slices.SortFunc(fleets, func(a, b fleetStatus) int { return fleet.WorstFirst(a.Summary, b.Summary) })
 	return fleets

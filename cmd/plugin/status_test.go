@@ -155,11 +155,12 @@ func TestStatusShowsBlockedEvents(t *testing.T) {
 	out, err = run(t, "status", "-n", namespace, "-o", "json")
 	require.NoError(t, err)
 	var fleets []struct {
-		State, SummaryState string
-		Problems            []struct{ State string }
+		State    string
+		Problems []struct{ State string }
 	}
 	require.NoError(t, json.Unmarshal([]byte(out), &fleets))
-	assert.Equal(t, "[{Blocked Blocked [{Blocked}]} {Blocked Blocked [{Blocked}]} {Publishing Publishing []}]", fmt.Sprint(fleets))
+	assert.Equal(t, "[{Blocked [{Blocked}]} {Blocked [{Blocked}]} {Publishing []}]", fmt.Sprint(fleets))
+	assert.Equal(t, 1, strings.Count(out, `"Publishing"`), "a fleet's state has one key")
 }
 
 func TestStatusShowsEventsInDoubt(t *testing.T) {

@@ -88,8 +88,8 @@ func (p *pods) killOne(ctx context.Context) (exitCode int, err error) {
 func (p *pods) problems(ctx context.Context) ([]string, error) {
 	type problem struct{ Reason, Message string }
 	var status struct {
-		SummaryState, Reason, Message string
-		Problems                      []problem
+		State, Reason, Message string
+		Problems               []problem
 	}
 	out, err := p.stack.RunPlugin(ctx, "status", "orders", "-n", p.setup.Name, "-o", "json")
 	if err != nil {
@@ -99,7 +99,7 @@ func (p *pods) problems(ctx context.Context) ([]string, error) {
 		return nil, fmt.Errorf("read kubectl relayfleet status: %w", err)
 	}
 	// A fleet whose relays have not reported yet is Unknown, although it lists no problem.
-	if status.SummaryState != "Publishing" && len(status.Problems) == 0 {
+	if status.State != "Publishing" && len(status.Problems) == 0 {
 		status.Problems = []problem{{status.Reason, status.Message}}
 	}
 	var found []string
