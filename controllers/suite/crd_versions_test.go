@@ -139,6 +139,16 @@ func TestStoredFleetKeepsItsValuesUnlessItIsReplaced(t *testing.T) {
 	}
 }
 
+// The patch breaks a CEL rule, and v1alpha1 has none of those.
+func TestStoredFleetIsValidatedByTheServedVersion(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.storeWithoutDefaults(metav1.ManagedFieldsOperationApply)
+	output, err := f.tryKubectl(nil, "patch", "outboxrelay", "orders", "--type=merge", `--patch={"spec":{"podMonitor":{"intervalSeconds":15}}}`)
+	require.Error(t, err)
+	require.Contains(t, output, "intervalSeconds and labels are only for mode Create")
+}
+
 // kubectl apply keeps a copy of a CRD in an annotation of at most 256 KiB. Our limit leaves a part
 // of that to other annotations, and the room below it is for new fields.
 //
@@ -163,12 +173,12 @@ func TestCRDsHaveRoomAndFitClientSideApply(t *testing.T) {
 	}
 }
 
-// With less than the full schema, the API server would change or erase what is stored as v1alpha1.
-func TestUnservedVersionDiffersOnlyInDefaultsAndDescriptions(t *testing.T) {
+// With less than all fields, the API server would change or erase what is stored as v1alpha1.
+func TestUnservedVersionDiffersOnlyInDefaultsDescriptionsAndRules(t *testing.T) {
 	t.Parallel()
 	var strip func(s *apiextensionsv1.JSONSchemaProps)
 	strip = func(s *apiextensionsv1.JSONSchemaProps) {
-		s.Description, s.Default = "", nil
+		s.Description, s.Default, s.XValidations = "", nil, nil
 		for name, property := range s.Properties {
 			strip(&property)
 			s.Properties[name] = property
@@ -186,6 +196,7 @@ func TestUnservedVersionDiffersOnlyInDefaultsAndDescriptions(t *testing.T) {
 		alpha, beta := crd.Spec.Versions[0], crd.Spec.Versions[1]
 		require.Equal(t, []any{"v1alpha1", false, false}, []any{alpha.Name, alpha.Served, alpha.Storage})
 		require.Equal(t, []any{"v1beta1", true, true}, []any{beta.Name, beta.Served, beta.Storage})
+		require.Zero(t, strings.Count(string(must(json.Marshal(alpha))), "x-kubernetes-validations"), "no request reaches these rules")
 		beta.Name, beta.Served, beta.Storage = alpha.Name, alpha.Served, alpha.Storage
 		strip(alpha.Schema.OpenAPIV3Schema)
 		strip(beta.Schema.OpenAPIV3Schema)

@@ -18,8 +18,6 @@ func eachSchema(schema object, visit func(object)) {
 	eachSchema(child(schema, "additionalProperties"), visit)
 }
 
-func dropDescription(schema object) { delete(schema, "description") }
-
 func unwrapDescription(schema object) {
 	if text, ok := schema["description"].(string); ok {
 		schema["description"] = unwrap(text)

@@ -2,7 +2,7 @@
 // unwraps their descriptions.
 //
 // Clusters may hold objects that are stored as v1alpha1, and managed fields that name it. With less
-// than the full schema and its own defaults, the API server would erase or change their specs.
+// than all fields and its own defaults, the API server would erase or change their specs.
 // docs/contributing/decisions/0020-one-api-version.md has the details.
 package main
 
@@ -50,8 +50,7 @@ func rewrite(path string) error {
 		return errors.New("the file must have one version")
 	}
 	alpha["name"], alpha["served"], alpha["storage"] = "v1alpha1", false, false
-	// kubectl apply keeps a copy of the CRD in an annotation of at most 256 KiB.
-	eachSchema(child(alpha, "schema", "openAPIV3Schema"), dropDescription)
+	eachSchema(child(alpha, "schema", "openAPIV3Schema"), dropUnreachable)
 	eachSchema(child(beta, "schema", "openAPIV3Schema"), unwrapDescription)
 	if child(crd, "spec", "names")["kind"] == "OutboxRelay" {
 		for _, d := range storedDefaults {
@@ -68,6 +67,14 @@ func rewrite(path string) error {
 		return err
 	}
 	return os.WriteFile(path, append([]byte("---\n"), data...), 0o600)
+}
+
+// dropUnreachable removes the description and the CEL rules, which only requests for a served
+// version use. They take room that is scarce, because kubectl apply keeps a copy of the CRD in an
+// annotation of at most 256 KiB.
+func dropUnreachable(schema object) {
+	delete(schema, "description")
+	delete(schema, "x-kubernetes-validations")
 }
 
 func onlyVersion(crd object) (version object) {

@@ -138,23 +138,12 @@ spec:
                     maxLength: 500
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: write a URI or a relative reference, such as /shop/orders,
-                        with %20 for a space
-                      rule: self.matches('^([a-zA-Z][a-zA-Z0-9+.-]*:|[-a-zA-Z0-9._~!$&()*+,;=@]*(/|$))([-a-zA-Z0-9._~!$&()*+,;=@:/?#]|%[0-9a-fA-F]{2})*$')
                   typeFrom:
                     properties:
                       column:
                         maxLength: 63
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       header:
                         maxLength: 249
                         minLength: 1
@@ -164,10 +153,6 @@ spec:
                         minLength: 1
                         type: string
                     type: object
-                    x-kubernetes-validations:
-                    - message: write exactly one of column, header and value
-                      rule: '[has(self.column), has(self.header), has(self.value)].exists_one(isSet,
-                        isSet)'
                 required:
                 - source
                 - typeFrom
@@ -180,34 +165,12 @@ spec:
                       type: string
                     maxProperties: 20
                     type: object
-                    x-kubernetes-validations:
-                    - message: 'write annotations as name or prefix/name: letters,
-                        digits, ''-'', ''_'' and ''.'''
-                      rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                    - message: 'annotations of relayfleet.io/, Deployments, AppArmor
-                        and seccomp are reserved: choose other names'
-                      rule: self.all(k, !k.matches('relayfleet[.]io/|(apparmor|seccomp)[.]security[.]|^deployment[.]kubernetes[.]io/|^deprecated[.]deployment[.]'))
-                    - message: 'annotations must not bind the service account to a
-                        cloud role: write serviceAccount or identity'
-                      rule: self.all(k, !k.matches('^(eks[.]amazonaws[.]com|iam[.]gke[.]io|azure[.]workload[.]identity)/'))
                   labels:
                     additionalProperties:
                       maxLength: 63
                       type: string
-                      x-kubernetes-validations:
-                      - message: 'write the value of a label: letters, digits, ''-'',
-                          ''_'' and ''.'''
-                        rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                     maxProperties: 20
                     type: object
-                    x-kubernetes-validations:
-                    - message: 'write labels as name or prefix/name: letters, digits,
-                        ''-'', ''_'' and ''.'''
-                      rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                    - message: 'the operator and Kubernetes set relayfleet.io/, app.kubernetes.io/name,
-                        instance, component, part-of and managed-by, pod-template-hash
-                        and the labels of Jobs: choose other names'
-                      rule: self.all(k, !k.matches('relayfleet[.]io/|^app[.]kubernetes[.]io/(name|instance|component|part-of|managed-by)$|^batch[.]kubernetes[.]io/|^(pod-template-hash|job-name|controller-uid)$'))
                 type: object
               database:
                 properties:
@@ -215,10 +178,6 @@ spec:
                     maxLength: 253
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: write a host name or an IP address, without scheme,
-                        port or brackets
-                      rule: self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')
                   identity:
                     properties:
                       aws:
@@ -227,9 +186,6 @@ spec:
                             maxLength: 40
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: write a region, such as eu-central-1
-                              rule: self.matches('^[a-z]+(-[a-z]+)+-[0-9]+$')
                         required:
                         - region
                         type: object
@@ -239,23 +195,14 @@ spec:
                             maxLength: 36
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: write a UUID, such as 11111111-2222-3333-4444-555555555555
-                              rule: self.matches('^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$')
                           endpoint:
                             maxLength: 270
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: write https://HOST or https://HOST:PORT
-                              rule: self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]+)?/?$')
                           tenantID:
                             maxLength: 36
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: write a UUID, such as 11111111-2222-3333-4444-555555555555
-                              rule: self.matches('^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$')
                         required:
                         - clientID
                         - tenantID
@@ -268,20 +215,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -292,85 +229,42 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
                             type: object
                         type: object
-                        x-kubernetes-validations:
-                        - message: write exactly one of secretKeyRef and configMapKeyRef
-                          rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       google:
                         properties:
                           iamEndpoint:
                             maxLength: 270
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: write https://HOST or https://HOST:PORT
-                              rule: self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]+)?/?$')
                           provider:
                             maxLength: 400
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: write identitynamespace:PROJECT.svc.id.goog:ISSUER
-                                for GKE, or //iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME
-                              rule: self.matches('^identitynamespace:[a-z0-9.-]+[.]svc[.]id[.]goog:https://[a-zA-Z0-9./_:-]+$')
-                                || self.matches('^//iam[.]googleapis[.]com/projects/[0-9]+/locations/global/workloadIdentityPools/[a-z0-9-]+/providers/[a-z0-9-]+$')
                           serviceAccount:
                             maxLength: 254
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: write the address of a service account, such
-                                as relay@shop.iam.gserviceaccount.com
-                              rule: self.matches('^[a-z0-9-]+@[a-z0-9.-]+[.]gserviceaccount[.]com$')
                           stsEndpoint:
                             maxLength: 270
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: write https://HOST or https://HOST:PORT
-                              rule: self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]+)?/?$')
                         required:
                         - provider
                         - serviceAccount
                         type: object
                     type: object
-                    x-kubernetes-validations:
-                    - message: 'write a provider: aws, azure or google, and only one'
-                      rule: '[has(self.aws), has(self.azure), has(self.google)].exists_one(isSet,
-                        isSet)'
-                    - message: aws takes no caFrom
-                      rule: '!has(self.aws) || !has(self.caFrom)'
                   name:
                     maxLength: 63
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: write a database name without '@' and '/'
-                      rule: '!self.contains(''@'') && !self.contains(''/'')'
-                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                        names, and non-ASCII characters take several bytes'
-                      rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL does not allow
-                        it'
-                      rule: '!self.contains(''\u0000'')'
                   passwordFrom:
                     properties:
                       secretKeyRef:
@@ -379,20 +273,10 @@ spec:
                             maxLength: 253
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: 'write a key of the object''s data: letters,
-                                digits, ''-'', ''_'' and ''.'', not starting with
-                                two dots'
-                              rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                && self != '.'
                           name:
                             maxLength: 253
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: 'write the name of an object in this namespace:
-                                lower case letters, digits, ''-'' and ''.'''
-                              rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                         required:
                         - key
                         - name
@@ -420,20 +304,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -444,28 +318,15 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
                             type: object
                         type: object
-                        x-kubernetes-validations:
-                        - message: write exactly one of secretKeyRef and configMapKeyRef
-                          rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       clientCertificateFrom:
                         properties:
                           secretRef:
@@ -474,30 +335,14 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the Secret''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of a Secret in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               privateKeyKey:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the Secret''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                             required:
                             - name
                             type: object
@@ -512,15 +357,6 @@ spec:
                         - Disable
                         type: string
                     type: object
-                    x-kubernetes-validations:
-                    - message: 'caFrom is not used with mode Require or Disable: write
-                        mode VerifyFull or VerifyCA, or leave caFrom out'
-                      rule: '!has(self.caFrom) || !has(self.mode) || self.mode in
-                        [''VerifyFull'', ''VerifyCA'']'
-                    - message: 'clientCertificateFrom is not used with mode Disable:
-                        write another mode, or leave it out'
-                      rule: '!has(self.clientCertificateFrom) || !has(self.mode) ||
-                        self.mode != ''Disable'''
                   uriFrom:
                     properties:
                       secretKeyRef:
@@ -529,20 +365,10 @@ spec:
                             maxLength: 253
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: 'write a key of the object''s data: letters,
-                                digits, ''-'', ''_'' and ''.'', not starting with
-                                two dots'
-                              rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                && self != '.'
                           name:
                             maxLength: 253
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: 'write the name of an object in this namespace:
-                                lower case letters, digits, ''-'' and ''.'''
-                              rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                         required:
                         - key
                         - name
@@ -554,13 +380,6 @@ spec:
                     maxLength: 63
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                        names, and non-ASCII characters take several bytes'
-                      rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL does not allow
-                        it'
-                      rule: '!self.contains(''\u0000'')'
                   usernameFrom:
                     properties:
                       secretKeyRef:
@@ -569,20 +388,10 @@ spec:
                             maxLength: 253
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: 'write a key of the object''s data: letters,
-                                digits, ''-'', ''_'' and ''.'', not starting with
-                                two dots'
-                              rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                && self != '.'
                           name:
                             maxLength: 253
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: 'write the name of an object in this namespace:
-                                lower case letters, digits, ''-'' and ''.'''
-                              rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                         required:
                         - key
                         - name
@@ -591,28 +400,6 @@ spec:
                     - secretKeyRef
                     type: object
                 type: object
-                x-kubernetes-validations:
-                - message: write either uriFrom, or host, name, usernameFrom and passwordFrom
-                    with an optional port; username can replace usernameFrom, and
-                    identity can replace passwordFrom
-                  rule: 'has(self.uriFrom) ? !(has(self.host) || has(self.port) ||
-                    has(self.name) || has(self.username) || has(self.usernameFrom)
-                    || has(self.passwordFrom)) : has(self.host) && has(self.name)
-                    && has(self.username) != has(self.usernameFrom) && has(self.passwordFrom)
-                    != has(self.identity)'
-                - message: 'identity would send its token in clear text: write another
-                    tls.mode'
-                  rule: '!has(self.identity) || self.?tls.?mode.orValue(''VerifyFull'')
-                    != ''Disable'''
-                - message: 'other servers accept a token of Azure too, so the server
-                    must be verified: write tls.mode VerifyFull'
-                  rule: '!self.?identity.?azure.hasValue() || self.?tls.?mode.orValue(''VerifyFull'')
-                    == ''VerifyFull'''
-                - message: 'other servers accept a token of Google too, so the server
-                    must be verified: write tls.mode VerifyFull, or VerifyCA with
-                    the instance''s own CA in caFrom'
-                  rule: '!self.?identity.?google.hasValue() || self.?tls.?mode.orValue(''VerifyFull'')
-                    == ''VerifyFull'' || self.tls.mode == ''VerifyCA'' && has(self.tls.caFrom)'
               delivery:
                 enum:
                 - AtLeastOnce
@@ -640,42 +427,17 @@ spec:
                         maxLength: 249
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write a Kafka topic name: letters, digits, ''.'',
-                            ''_'' and ''-'', and not just dots'
-                          rule: self.matches('^[a-zA-Z0-9._-]+$') && self != '.' &&
-                            self != '..'
                       topicFrom:
                         properties:
                           column:
                             maxLength: 63
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: 'write at most 63 bytes: PostgreSQL truncates
-                                longer names, and non-ASCII characters take several
-                                bytes'
-                              rule: size(bytes(self)) <= 63
-                            - message: 'write a name without NUL: PostgreSQL does
-                                not allow it'
-                              rule: '!self.contains(''\u0000'')'
                           template:
                             maxLength: 249
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: write a valid topic, with every column in braces,
-                                such as outbox.event.{aggregatetype}
-                              rule: self.matches('^[a-zA-Z0-9._-]*([{][^{}]{1,63}[}][a-zA-Z0-9._-]*)*$')
-                                && self != '.' && self != '..'
-                            - message: write columns of at most 63 bytes, without
-                                NUL
-                              rule: self.split('{').all(part, !part.contains('}')
-                                || (size(bytes(part.split('}')[0])) <= 63 && !part.contains('\u0000')))
                         type: object
-                        x-kubernetes-validations:
-                        - message: write exactly one of column and template
-                          rule: has(self.column) != has(self.template)
                     type: object
                 type: object
               encoding:
@@ -699,9 +461,6 @@ spec:
                 maxLength: 500
                 minLength: 1
                 type: string
-                x-kubernetes-validations:
-                - message: write an image reference without spaces, such as registry.example.com/relayfleet:v1
-                  rule: self.matches('^[^ \t\n]+$')
               kafka:
                 properties:
                   authentication:
@@ -710,16 +469,8 @@ spec:
                         additionalProperties:
                           maxLength: 500
                           type: string
-                          x-kubernetes-validations:
-                          - message: write an extension value in printable ASCII,
-                              not empty
-                            rule: self.matches('^[ -~]+$')
                         maxProperties: 10
                         type: object
-                        x-kubernetes-validations:
-                        - message: write extension names in letters only, such as
-                            logicalCluster; auth is reserved
-                          rule: self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')
                       identity:
                         properties:
                           aws:
@@ -728,9 +479,6 @@ spec:
                                 maxLength: 40
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: write a region, such as eu-central-1
-                                  rule: self.matches('^[a-z]+(-[a-z]+)+-[0-9]+$')
                             required:
                             - region
                             type: object
@@ -740,23 +488,14 @@ spec:
                                 maxLength: 36
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: write a UUID, such as 11111111-2222-3333-4444-555555555555
-                                  rule: self.matches('^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$')
                               endpoint:
                                 maxLength: 270
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: write https://HOST or https://HOST:PORT
-                                  rule: self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]+)?/?$')
                               tenantID:
                                 maxLength: 36
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: write a UUID, such as 11111111-2222-3333-4444-555555555555
-                                  rule: self.matches('^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$')
                             required:
                             - clientID
                             - tenantID
@@ -769,21 +508,10 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the object''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of an object in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 required:
                                 - key
                                 - name
@@ -794,74 +522,38 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the object''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of an object in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 required:
                                 - key
                                 - name
                                 type: object
                             type: object
-                            x-kubernetes-validations:
-                            - message: write exactly one of secretKeyRef and configMapKeyRef
-                              rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                           google:
                             properties:
                               iamEndpoint:
                                 maxLength: 270
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: write https://HOST or https://HOST:PORT
-                                  rule: self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]+)?/?$')
                               provider:
                                 maxLength: 400
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: write identitynamespace:PROJECT.svc.id.goog:ISSUER
-                                    for GKE, or //iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME
-                                  rule: self.matches('^identitynamespace:[a-z0-9.-]+[.]svc[.]id[.]goog:https://[a-zA-Z0-9./_:-]+$')
-                                    || self.matches('^//iam[.]googleapis[.]com/projects/[0-9]+/locations/global/workloadIdentityPools/[a-z0-9-]+/providers/[a-z0-9-]+$')
                               serviceAccount:
                                 maxLength: 254
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: write the address of a service account,
-                                    such as relay@shop.iam.gserviceaccount.com
-                                  rule: self.matches('^[a-z0-9-]+@[a-z0-9.-]+[.]gserviceaccount[.]com$')
                               stsEndpoint:
                                 maxLength: 270
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: write https://HOST or https://HOST:PORT
-                                  rule: self.matches('^https://[a-zA-Z0-9.-]+(:[0-9]+)?/?$')
                             required:
                             - provider
                             - serviceAccount
                             type: object
                         type: object
-                        x-kubernetes-validations:
-                        - message: 'write a provider: aws, azure or google, and only
-                            one'
-                          rule: '[has(self.aws), has(self.azure), has(self.google)].exists_one(isSet,
-                            isSet)'
-                        - message: aws takes no caFrom
-                          rule: '!has(self.aws) || !has(self.caFrom)'
                       oauth:
                         properties:
                           audience:
@@ -876,21 +568,10 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the object''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of an object in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 required:
                                 - key
                                 - name
@@ -901,29 +582,15 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the object''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of an object in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 required:
                                 - key
                                 - name
                                 type: object
                             type: object
-                            x-kubernetes-validations:
-                            - message: write exactly one of secretKeyRef and configMapKeyRef
-                              rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                           clientID:
                             maxLength: 253
                             minLength: 1
@@ -936,21 +603,10 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the object''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of an object in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 required:
                                 - key
                                 - name
@@ -966,12 +622,6 @@ spec:
                             maxLength: 500
                             minLength: 1
                             type: string
-                            x-kubernetes-validations:
-                            - message: write an https address without user and fragment
-                                (http only on loopback), such as https://login.example.com/oauth2/token
-                              rule: isURL(self) && (self.matches('^https://[^/@#?
-                                ]+([/?][^# ]*)?$') || self.matches('^http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?([/?][^#
-                                ]*)?$'))
                         required:
                         - clientID
                         - clientSecretFrom
@@ -985,20 +635,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -1014,20 +654,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -1054,20 +684,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -1078,31 +698,11 @@ spec:
                     required:
                     - type
                     type: object
-                    x-kubernetes-validations:
-                    - message: write oauth with type OAUTHBEARER, or tokenFrom instead
-                        of oauth, or identity; other types take none of them
-                      rule: 'self.type == ''OAUTHBEARER'' ? [has(self.oauth), has(self.tokenFrom),
-                        has(self.identity)].exists_one(isSet, isSet) : !has(self.oauth)
-                        && !has(self.tokenFrom) && !has(self.identity)'
-                    - message: extensions are only for type OAUTHBEARER
-                      rule: self.type == 'OAUTHBEARER' || !has(self.extensions)
-                    - message: write exactly one of username and usernameFrom
-                      rule: self.type == 'OAUTHBEARER' || has(self.username) != has(self.usernameFrom)
-                    - message: 'write passwordFrom: PLAIN and SCRAM need a password'
-                      rule: self.type == 'OAUTHBEARER' || has(self.passwordFrom)
-                    - message: 'OAUTHBEARER takes no username and no password: write
-                        oauth alone, or tokenFrom, or identity'
-                      rule: self.type != 'OAUTHBEARER' || !(has(self.username) ||
-                        has(self.usernameFrom) || has(self.passwordFrom))
                   bootstrapServers:
                     items:
                       maxLength: 261
                       minLength: 1
                       type: string
-                      x-kubernetes-validations:
-                      - message: write host:port, such as kafka:9092, one per item,
-                          without a scheme; IPv6 in brackets
-                        rule: self.matches('^([a-zA-Z0-9]([a-zA-Z0-9._-]*[a-zA-Z0-9])?|[[][0-9a-fA-F:.]+[]]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')
                     maxItems: 20
                     minItems: 1
                     type: array
@@ -1136,20 +736,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -1160,28 +750,15 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
                             type: object
                         type: object
-                        x-kubernetes-validations:
-                        - message: write exactly one of secretKeyRef and configMapKeyRef
-                          rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       clientCertificateFrom:
                         properties:
                           secretRef:
@@ -1190,30 +767,14 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the Secret''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of a Secret in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               privateKeyKey:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the Secret''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                             required:
                             - name
                             type: object
@@ -1227,25 +788,9 @@ spec:
                         - Require
                         type: string
                     type: object
-                    x-kubernetes-validations:
-                    - message: 'caFrom is not used with mode Require: write mode VerifyFull
-                        or VerifyCA, or leave caFrom out'
-                      rule: '!has(self.caFrom) || !has(self.mode) || self.mode in
-                        [''VerifyFull'', ''VerifyCA'']'
                 required:
                 - bootstrapServers
                 type: object
-                x-kubernetes-validations:
-                - message: 'PLAIN and OAUTHBEARER would send credentials in clear
-                    text: write tls too ({} is enough where the image trusts the brokers)'
-                  rule: '!has(self.authentication) || has(self.tls) || self.authentication.type
-                    in [''SCRAM-SHA-256'', ''SCRAM-SHA-512'']'
-                - message: identity.azure is only for the database
-                  rule: '!self.?authentication.?identity.?azure.hasValue()'
-                - message: 'other servers accept a token of Google too, so the broker
-                    must be verified: write tls.mode VerifyFull'
-                  rule: '!self.?authentication.?identity.?google.hasValue() || self.?tls.?mode.orValue(''VerifyFull'')
-                    == ''VerifyFull'''
               leaseDurationSeconds:
                 format: int32
                 maximum: 3600
@@ -1265,207 +810,67 @@ spec:
                       attempts:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       claimToken:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       contentType:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       createdAt:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       eventID:
                         maxLength: 63
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       failedAt:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       generation:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       headers:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       id:
                         maxLength: 63
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       key:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       lastError:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       leaseUntil:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       nextAttemptAt:
                         maxLength: 63
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       partitionKey:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       payload:
                         maxLength: 63
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       priority:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       sentAt:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       sequence:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       status:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       topic:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                     type: object
                   filter:
                     properties:
@@ -1473,13 +878,6 @@ spec:
                         maxLength: 63
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       values:
                         items:
                           maxLength: 512
@@ -1500,14 +898,6 @@ spec:
                           maxLength: 63
                           minLength: 1
                           type: string
-                          x-kubernetes-validations:
-                          - message: 'write at most 63 bytes: PostgreSQL truncates
-                              longer names, and non-ASCII characters take several
-                              bytes'
-                            rule: size(bytes(self)) <= 63
-                          - message: 'write a name without NUL: PostgreSQL does not
-                              allow it'
-                            rule: '!self.contains(''\u0000'')'
                         name:
                           maxLength: 249
                           minLength: 1
@@ -1519,9 +909,6 @@ spec:
                       required:
                       - name
                       type: object
-                      x-kubernetes-validations:
-                      - message: write exactly one of column and value
-                        rule: has(self.column) != has(self.value)
                     maxItems: 20
                     type: array
                     x-kubernetes-list-map-keys:
@@ -1542,45 +929,17 @@ spec:
                       failed:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       inProgress:
                         maxLength: 63
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       ready:
                         maxLength: 63
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       sent:
                         maxLength: 63
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                     type: object
                 type: object
               maxBytesInFlight:
@@ -1604,20 +963,12 @@ spec:
                     maxLength: 63
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: 'write the name of a namespace: lower case letters,
-                        digits and ''-'''
-                      rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                   mode:
                     enum:
                     - None
                     - Create
                     type: string
                 type: object
-                x-kubernetes-validations:
-                - message: 'metricsNamespace is only for mode Create: write mode Create,
-                    or leave it out'
-                  rule: (has(self.mode) && self.mode == 'Create') || !has(self.metricsNamespace)
               ordering:
                 properties:
                   mode:
@@ -1640,16 +991,6 @@ spec:
                       type: string
                     maxProperties: 20
                     type: object
-                    x-kubernetes-validations:
-                    - message: 'write annotations as name or prefix/name: letters,
-                        digits, ''-'', ''_'' and ''.'''
-                      rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                    - message: 'annotations of relayfleet.io/ are reserved for the
-                        operator: choose other names'
-                      rule: self.all(k, !k.contains('relayfleet.io/'))
-                    - message: 'relays run with the container runtime''s own AppArmor
-                        and seccomp profiles: leave these annotations out'
-                      rule: self.all(k, !k.contains('apparmor.security.') && !k.contains('seccomp.security.'))
                   env:
                     items:
                       properties:
@@ -1681,10 +1022,6 @@ spec:
                           maxLength: 253
                           minLength: 1
                           type: string
-                          x-kubernetes-validations:
-                          - message: 'write the name of an object in this namespace:
-                              lower case letters, digits, ''-'' and ''.'''
-                            rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                       required:
                       - name
                       type: object
@@ -1697,20 +1034,8 @@ spec:
                     additionalProperties:
                       maxLength: 63
                       type: string
-                      x-kubernetes-validations:
-                      - message: 'write the value of a label: letters, digits, ''-'',
-                          ''_'' and ''.'''
-                        rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                     maxProperties: 20
                     type: object
-                    x-kubernetes-validations:
-                    - message: 'write labels as name or prefix/name: letters, digits,
-                        ''-'', ''_'' and ''.'''
-                      rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                    - message: 'labels of app.kubernetes.io/, relayfleet.io/ and pod-template-hash
-                        are reserved for selecting relays: choose other names'
-                      rule: self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/')
-                        && k != 'pod-template-hash')
                   resources:
                     properties:
                       limits:
@@ -1750,20 +1075,12 @@ spec:
                         additionalProperties:
                           maxLength: 63
                           type: string
-                          x-kubernetes-validations:
-                          - message: 'write the value of a label: letters, digits,
-                              ''-'', ''_'' and ''.'''
-                            rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                         maxProperties: 20
                         type: object
                       priorityClassName:
                         maxLength: 253
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write the name of a PriorityClass: lower case
-                            letters, digits, ''-'' and ''.'''
-                          rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                       tolerations:
                         items:
                           properties:
@@ -1777,10 +1094,6 @@ spec:
                               maxLength: 316
                               minLength: 1
                               type: string
-                              x-kubernetes-validations:
-                              - message: 'write a key as name or prefix/name: letters,
-                                  digits, ''-'', ''_'' and ''.'''
-                                rule: self.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                             operator:
                               enum:
                               - Equal
@@ -1794,23 +1107,7 @@ spec:
                             value:
                               maxLength: 63
                               type: string
-                              x-kubernetes-validations:
-                              - message: 'write the value of a label: letters, digits,
-                                  ''-'', ''_'' and ''.'''
-                                rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                           type: object
-                          x-kubernetes-validations:
-                          - message: write a key, or operator Exists to tolerate every
-                              taint
-                            rule: has(self.key) || (has(self.operator) && self.operator
-                              == 'Exists')
-                          - message: 'operator Exists takes no value: leave value
-                              out, or write Equal'
-                            rule: '!has(self.value) || !has(self.operator) || self.operator
-                              == ''Equal'''
-                          - message: tolerationSeconds is only for effect NoExecute
-                            rule: '!has(self.tolerationSeconds) || (has(self.effect)
-                              && self.effect == ''NoExecute'')'
                         maxItems: 20
                         type: array
                         x-kubernetes-list-type: atomic
@@ -1827,30 +1124,14 @@ spec:
                     additionalProperties:
                       maxLength: 63
                       type: string
-                      x-kubernetes-validations:
-                      - message: 'write the value of a label: letters, digits, ''-'',
-                          ''_'' and ''.'''
-                        rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                     maxProperties: 20
                     type: object
-                    x-kubernetes-validations:
-                    - message: 'write labels as name or prefix/name: letters, digits,
-                        ''-'', ''_'' and ''.'''
-                      rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                    - message: 'labels of app.kubernetes.io/ and relayfleet.io/ are
-                        reserved for the operator: choose other names'
-                      rule: self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/'))
                   mode:
                     enum:
                     - None
                     - Create
                     type: string
                 type: object
-                x-kubernetes-validations:
-                - message: 'intervalSeconds and labels are only for mode Create: write
-                    mode Create, or leave them out'
-                  rule: (has(self.mode) && self.mode == 'Create') || (!has(self.intervalSeconds)
-                    && !has(self.labels))
               priority:
                 properties:
                   enabled:
@@ -1861,9 +1142,6 @@ spec:
                     minimum: 1
                     type: integer
                 type: object
-                x-kubernetes-validations:
-                - message: 'oldestPercent is only for enabled: true'
-                  rule: '!has(self.oldestPercent) || (has(self.enabled) && self.enabled)'
               provision:
                 properties:
                   table:
@@ -1881,20 +1159,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -1946,9 +1214,6 @@ spec:
                       maxLength: 63
                       minLength: 1
                       type: string
-                      x-kubernetes-validations:
-                      - message: write at most 63 bytes, without NUL
-                        rule: size(bytes(self)) <= 63 && !self.contains('\u0000')
                     maxItems: 5
                     minItems: 1
                     type: array
@@ -1977,11 +1242,6 @@ spec:
                     minimum: 1
                     type: integer
                 type: object
-                x-kubernetes-validations:
-                - message: maxBackoffSeconds must not be less than backoffSeconds
-                    (5 when unset)
-                  rule: '!has(self.maxBackoffSeconds) || self.maxBackoffSeconds >=
-                    (has(self.backoffSeconds) ? self.backoffSeconds : 5)'
               scaling:
                 properties:
                   catchUpSeconds:
@@ -2041,11 +1301,6 @@ spec:
                     minimum: 10
                     type: integer
                 type: object
-                x-kubernetes-validations:
-                - message: 'maxReplicas (10 when unset) must not be less than minReplicas
-                    (1 when unset): write both'
-                  rule: '(has(self.minReplicas) ? self.minReplicas : 1) <= (has(self.maxReplicas)
-                    ? self.maxReplicas : 10)'
               schemaRegistry:
                 properties:
                   authentication:
@@ -2058,20 +1313,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -2087,20 +1332,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -2120,20 +1355,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -2142,12 +1367,6 @@ spec:
                         - secretKeyRef
                         type: object
                     type: object
-                    x-kubernetes-validations:
-                    - message: write either tokenFrom, or passwordFrom with one of
-                        username and usernameFrom
-                      rule: 'has(self.tokenFrom) ? !(has(self.username) || has(self.usernameFrom)
-                        || has(self.passwordFrom)) : has(self.passwordFrom) && has(self.username)
-                        != has(self.usernameFrom)'
                   avroInput:
                     enum:
                     - JSON
@@ -2160,11 +1379,6 @@ spec:
                           maxLength: 100
                           minLength: 1
                           type: string
-                          x-kubernetes-validations:
-                          - message: write a name of letters, digits, '-', '_' and
-                              '.', and none of Accept, Connection, Content-*, Host
-                              and Transfer-Encoding
-                            rule: self.matches('^[-A-Za-z0-9_.]+$') && !self.matches('^(?i:accept|connection|content-.*|host|transfer-encoding)$')
                         value:
                           maxLength: 1000
                           minLength: 1
@@ -2178,21 +1392,10 @@ spec:
                                   maxLength: 253
                                   minLength: 1
                                   type: string
-                                  x-kubernetes-validations:
-                                  - message: 'write a key of the object''s data: letters,
-                                      digits, ''-'', ''_'' and ''.'', not starting
-                                      with two dots'
-                                    rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                      && self != '.'
                                 name:
                                   maxLength: 253
                                   minLength: 1
                                   type: string
-                                  x-kubernetes-validations:
-                                  - message: 'write the name of an object in this
-                                      namespace: lower case letters, digits, ''-''
-                                      and ''.'''
-                                    rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               required:
                               - key
                               - name
@@ -2203,32 +1406,17 @@ spec:
                       required:
                       - name
                       type: object
-                      x-kubernetes-validations:
-                      - message: write exactly one of value and valueFrom
-                        rule: has(self.value) != has(self.valueFrom)
                     maxItems: 10
                     type: array
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
-                    x-kubernetes-validations:
-                    - message: 'write each header once: upper and lower case make
-                        the same name'
-                      rule: self.all(h, self.exists_one(other, other.name.lowerAscii()
-                        == h.name.lowerAscii()))
                   recordNameFrom:
                     properties:
                       column:
                         maxLength: 63
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                            names, and non-ASCII characters take several bytes'
-                          rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL does not
-                            allow it'
-                          rule: '!self.contains(''\u0000'')'
                       header:
                         maxLength: 249
                         minLength: 1
@@ -2238,10 +1426,6 @@ spec:
                         minLength: 1
                         type: string
                     type: object
-                    x-kubernetes-validations:
-                    - message: write exactly one of column, header and value
-                      rule: '[has(self.column), has(self.header), has(self.value)].exists_one(isSet,
-                        isSet)'
                   subjectStrategy:
                     enum:
                     - Topic
@@ -2258,20 +1442,10 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
@@ -2282,28 +1456,15 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the object''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of an object in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                             required:
                             - key
                             - name
                             type: object
                         type: object
-                        x-kubernetes-validations:
-                        - message: write exactly one of secretKeyRef and configMapKeyRef
-                          rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       clientCertificateFrom:
                         properties:
                           secretRef:
@@ -2312,30 +1473,14 @@ spec:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the Secret''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                               name:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write the name of a Secret in this namespace:
-                                    lower case letters, digits, ''-'' and ''.'''
-                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               privateKeyKey:
                                 maxLength: 253
                                 minLength: 1
                                 type: string
-                                x-kubernetes-validations:
-                                - message: 'write a key of the Secret''s data: letters,
-                                    digits, ''-'', ''_'' and ''.'', not starting with
-                                    two dots'
-                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                    && self != '.'
                             required:
                             - name
                             type: object
@@ -2347,46 +1492,15 @@ spec:
                     maxLength: 500
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: write one http or https address without user, query
-                        and fragment, such as https://service.example.com:8443/path
-                      rule: isURL(self) && self.matches('^https?://[^/@#?, ]+(/[^#?,
-                        ]*)?$')
                   versions:
                     additionalProperties:
                       format: int32
                       type: integer
                     maxProperties: 50
                     type: object
-                    x-kubernetes-validations:
-                    - message: write versions of 1 or more; leave a subject out for
-                        its latest version
-                      rule: self.all(subject, self[subject] >= 1)
                 required:
                 - url
                 type: object
-                x-kubernetes-validations:
-                - message: 'write recordNameFrom: the subject strategies Record and
-                    TopicRecord need the record''s name'
-                  rule: self.?subjectStrategy.orValue('Topic') == 'Topic' || has(self.recordNameFrom)
-                - message: 'tls is not used with http: write an https url, or leave
-                    tls out'
-                  rule: '!has(self.tls) || self.url.startsWith(''https://'')'
-                - message: 'authentication would send its secret in clear text: write
-                    an https url'
-                  rule: '!has(self.authentication) || self.url.matches(''^(https://|http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?(/|$))'')'
-                - message: 'a header with valueFrom would send its secret in clear
-                    text: write an https url'
-                  rule: '!has(self.headers) || self.headers.all(h, !has(h.valueFrom))
-                    || self.url.matches(''^(https://|http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?(/|$))'')'
-                - message: write either authentication or the header Authorization
-                  rule: '!has(self.headers) || !has(self.authentication) || self.headers.all(h,
-                    h.name.lowerAscii() != ''authorization'')'
-                - message: 'avroInput Binary needs versions: encoded Avro does not
-                    say which version wrote it, so pin the version that the application
-                    writes'
-                  rule: self.?avroInput.orValue('JSON') != 'Binary' || has(self.versions)
-                    && size(self.versions) > 0
               serviceAccount:
                 properties:
                   aws:
@@ -2395,50 +1509,26 @@ spec:
                         maxLength: 2048
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: write the ARN of a role, such as arn:aws:iam::111122223333:role/orders-relay
-                          rule: self.matches('^arn:aws[a-z-]*:iam::[0-9]{12}:role/[!-~]+$')
                     required:
                     - roleARN
                     type: object
                 type: object
-                x-kubernetes-validations:
-                - message: 'write a provider: aws'
-                  rule: has(self.aws)
               suspend:
                 type: boolean
               table:
                 maxLength: 127
                 minLength: 1
                 type: string
-                x-kubernetes-validations:
-                - message: write schema.table or table in lower case letters, digits
-                    and '_', each at most 63 long; any other name goes into tableRef
-                  rule: self.matches('^([a-z_][a-z0-9_]{0,62}[.])?[a-z_][a-z0-9_]{0,62}$')
               tableRef:
                 properties:
                   name:
                     maxLength: 63
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                        names, and non-ASCII characters take several bytes'
-                      rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL does not allow
-                        it'
-                      rule: '!self.contains(''\u0000'')'
                   schema:
                     maxLength: 63
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                        names, and non-ASCII characters take several bytes'
-                      rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL does not allow
-                        it'
-                      rule: '!self.contains(''\u0000'')'
                 required:
                 - name
                 - schema
@@ -2447,40 +1537,17 @@ spec:
                 maxLength: 249
                 minLength: 1
                 type: string
-                x-kubernetes-validations:
-                - message: 'write a Kafka topic name: letters, digits, ''.'', ''_''
-                    and ''-'', and not just dots'
-                  rule: self.matches('^[a-zA-Z0-9._-]+$') && self != '.' && self !=
-                    '..'
               topicFrom:
                 properties:
                   column:
                     maxLength: 63
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                        names, and non-ASCII characters take several bytes'
-                      rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL does not allow
-                        it'
-                      rule: '!self.contains(''\u0000'')'
                   template:
                     maxLength: 249
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: write a valid topic, with every column in braces, such
-                        as outbox.event.{aggregatetype}
-                      rule: self.matches('^[a-zA-Z0-9._-]*([{][^{}]{1,63}[}][a-zA-Z0-9._-]*)*$')
-                        && self != '.' && self != '..'
-                    - message: write columns of at most 63 bytes, without NUL
-                      rule: self.split('{').all(part, !part.contains('}') || (size(bytes(part.split('}')[0]))
-                        <= 63 && !part.contains('\u0000')))
                 type: object
-                x-kubernetes-validations:
-                - message: write exactly one of column and template
-                  rule: has(self.column) != has(self.template)
               tracing:
                 properties:
                   collector:
@@ -2495,21 +1562,10 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the object''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of an object in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 required:
                                 - key
                                 - name
@@ -2525,21 +1581,10 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the object''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of an object in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 required:
                                 - key
                                 - name
@@ -2559,21 +1604,10 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the object''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of an object in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 required:
                                 - key
                                 - name
@@ -2582,12 +1616,6 @@ spec:
                             - secretKeyRef
                             type: object
                         type: object
-                        x-kubernetes-validations:
-                        - message: write either tokenFrom, or passwordFrom with one
-                            of username and usernameFrom
-                          rule: 'has(self.tokenFrom) ? !(has(self.username) || has(self.usernameFrom)
-                            || has(self.passwordFrom)) : has(self.passwordFrom) &&
-                            has(self.username) != has(self.usernameFrom)'
                       headers:
                         items:
                           properties:
@@ -2595,11 +1623,6 @@ spec:
                               maxLength: 100
                               minLength: 1
                               type: string
-                              x-kubernetes-validations:
-                              - message: write a name of letters, digits, '-', '_'
-                                  and '.', and none of Accept, Connection, Content-*,
-                                  Host and Transfer-Encoding
-                                rule: self.matches('^[-A-Za-z0-9_.]+$') && !self.matches('^(?i:accept|connection|content-.*|host|transfer-encoding)$')
                             value:
                               maxLength: 1000
                               minLength: 1
@@ -2613,21 +1636,10 @@ spec:
                                       maxLength: 253
                                       minLength: 1
                                       type: string
-                                      x-kubernetes-validations:
-                                      - message: 'write a key of the object''s data:
-                                          letters, digits, ''-'', ''_'' and ''.'',
-                                          not starting with two dots'
-                                        rule: self.matches('^[-._a-zA-Z0-9]+$') &&
-                                          !self.startsWith('..') && self != '.'
                                     name:
                                       maxLength: 253
                                       minLength: 1
                                       type: string
-                                      x-kubernetes-validations:
-                                      - message: 'write the name of an object in this
-                                          namespace: lower case letters, digits, ''-''
-                                          and ''.'''
-                                        rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                   required:
                                   - key
                                   - name
@@ -2638,19 +1650,11 @@ spec:
                           required:
                           - name
                           type: object
-                          x-kubernetes-validations:
-                          - message: write exactly one of value and valueFrom
-                            rule: has(self.value) != has(self.valueFrom)
                         maxItems: 10
                         type: array
                         x-kubernetes-list-map-keys:
                         - name
                         x-kubernetes-list-type: map
-                        x-kubernetes-validations:
-                        - message: 'write each header once: upper and lower case make
-                            the same name'
-                          rule: self.all(h, self.exists_one(other, other.name.lowerAscii()
-                            == h.name.lowerAscii()))
                       tls:
                         properties:
                           caFrom:
@@ -2661,21 +1665,10 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the object''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of an object in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 required:
                                 - key
                                 - name
@@ -2686,29 +1679,15 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the object''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of an object in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                 required:
                                 - key
                                 - name
                                 type: object
                             type: object
-                            x-kubernetes-validations:
-                            - message: write exactly one of secretKeyRef and configMapKeyRef
-                              rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                           clientCertificateFrom:
                             properties:
                               secretRef:
@@ -2717,31 +1696,14 @@ spec:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the Secret''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                   name:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write the name of a Secret in this
-                                        namespace: lower case letters, digits, ''-''
-                                        and ''.'''
-                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                   privateKeyKey:
                                     maxLength: 253
                                     minLength: 1
                                     type: string
-                                    x-kubernetes-validations:
-                                    - message: 'write a key of the Secret''s data:
-                                        letters, digits, ''-'', ''_'' and ''.'', not
-                                        starting with two dots'
-                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
-                                        && self != '.'
                                 required:
                                 - name
                                 type: object
@@ -2753,56 +1715,20 @@ spec:
                         maxLength: 500
                         minLength: 1
                         type: string
-                        x-kubernetes-validations:
-                        - message: write one http or https address without user, query
-                            and fragment, such as https://service.example.com:8443/path
-                          rule: isURL(self) && self.matches('^https?://[^/@#?, ]+(/[^#?,
-                            ]*)?$')
                     required:
                     - url
                     type: object
-                    x-kubernetes-validations:
-                    - message: 'tls is not used with http: write an https url, or
-                        leave tls out'
-                      rule: '!has(self.tls) || self.url.startsWith(''https://'')'
-                    - message: 'authentication would send its secret in clear text:
-                        write an https url'
-                      rule: '!has(self.authentication) || self.url.matches(''^(https://|http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?(/|$))'')'
-                    - message: 'a header with valueFrom would send its secret in clear
-                        text: write an https url'
-                      rule: '!has(self.headers) || self.headers.all(h, !has(h.valueFrom))
-                        || self.url.matches(''^(https://|http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?(/|$))'')'
-                    - message: write either authentication or the header Authorization
-                      rule: '!has(self.headers) || !has(self.authentication) || self.headers.all(h,
-                        h.name.lowerAscii() != ''authorization'')'
                   contextColumn:
                     maxLength: 63
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                        names, and non-ASCII characters take several bytes'
-                      rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL does not allow
-                        it'
-                      rule: '!self.contains(''\u0000'')'
                 type: object
-                x-kubernetes-validations:
-                - message: write contextColumn, collector or both
-                  rule: has(self.contextColumn) || has(self.collector)
               wakeUp:
                 properties:
                   channel:
                     maxLength: 63
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
-                        names, and non-ASCII characters take several bytes'
-                      rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL does not allow
-                        it'
-                      rule: '!self.contains(''\u0000'')'
                   mode:
                     enum:
                     - Auto
@@ -2810,89 +1736,10 @@ spec:
                     - Notify
                     type: string
                 type: object
-                x-kubernetes-validations:
-                - message: 'mode Notify and channel belong together: write both, or
-                    neither'
-                  rule: (has(self.mode) && self.mode == 'Notify') == has(self.channel)
             required:
             - database
             - kafka
             type: object
-            x-kubernetes-validations:
-            - message: write exactly one of table ("schema.table" in lower case) and
-                tableRef (exact schema and name)
-              rule: has(self.table) != has(self.tableRef)
-            - message: 'write topic: the default topic is required (optional only
-                with topicFrom.template or preset Debezium)'
-              rule: has(self.topic) || (has(self.topicFrom) && has(self.topicFrom.template))
-                || (has(self.mapping) && has(self.mapping.preset) && self.mapping.preset
-                == 'Debezium' && !has(self.topicFrom))
-            - message: maxClaimSeconds must not be less than leaseDurationSeconds
-                (30 when unset)
-              rule: '!has(self.maxClaimSeconds) || self.maxClaimSeconds >= (has(self.leaseDurationSeconds)
-                ? self.leaseDurationSeconds : 30)'
-            - message: 'priority cannot be combined with ordering mode Key, because
-                an urgent event would overtake earlier ones of its key: write one
-                of them'
-              rule: '!(has(self.ordering) && has(self.ordering.mode) && self.ordering.mode
-                == ''Key'' && has(self.priority) && has(self.priority.enabled) &&
-                self.priority.enabled)'
-            - message: 'ordering mode Key needs a key: map mapping.columns.key'
-              rule: self.?ordering.?mode.orValue('None') != 'Key' || !self.?mapping.?columns.?key.hasValue()
-                || size(self.mapping.columns.key) > 0
-            - message: 'wakeUp mode Notify cannot be combined with database.pooling
-                Transaction: a transaction pooler does not forward notifications;
-                write mode Poll'
-              rule: '!(has(self.wakeUp) && has(self.wakeUp.mode) && self.wakeUp.mode
-                == ''Notify'' && has(self.database.pooling) && self.database.pooling
-                == ''Transaction'')'
-            - message: 'a fleet has at least one relay: write replicas 1 or more,
-                or suspend: true to stop all relays'
-              rule: self.?scaling.?mode.orValue('Auto') != 'Manual' || !has(self.replicas)
-                || self.replicas >= 1
-            - fieldPath: .maxEventsPerSecond
-              message: 'relays share the rate limit through session locks, which database.pooling
-                Transaction cannot hold: connect directly or through a pooler in session
-                mode'
-              rule: '!has(self.maxEventsPerSecond) || self.?database.?pooling.orValue(''Session'')
-                != ''Transaction'''
-            - fieldPath: .encoding
-              message: 'Avro and AvroString need a schema registry: write schemaRegistry'
-              rule: has(self.schemaRegistry) || (self.?encoding.?key.orValue('Plain')
-                != 'Avro' && self.?encoding.?value.orValue('Plain') != 'AvroString')
-            - fieldPath: .provision
-              message: 'only the topic of spec.topic can be created: write topic,
-                or leave provision.topic out'
-              rule: '!self.?provision.?topic.hasValue() || has(self.topic)'
-            - fieldPath: .provision
-              message: 'a table cannot be created through a pooler in transaction
-                mode: write provision.table.ownerURIFrom, with a direct URI'
-              rule: '!self.?provision.?table.hasValue() || has(self.provision.table.ownerURIFrom)
-                || self.?database.?pooling.orValue(''Session'') != ''Transaction'''
-            - fieldPath: .provision
-              message: 'existingRows Skip is for claims by shard: with a status column,
-                relays publish the rows that have the status ready'
-              rule: self.?provision.?table.?existingRows.orValue('Publish') != 'Skip'
-                || self.?mapping.?preset.orValue('Queue') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
-                == 0
-            - message: 'ordering mode Table needs claims by shard, because one relay
-                must own all rows: use preset Queue'
-              rule: self.?ordering.?mode.orValue('None') != 'Table' || self.?mapping.?preset.orValue('Queue')
-                == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
-                == 0
-            - fieldPath: .ordering.mode
-              message: 'is required with claims in rows: write Key to keep each key''s
-                events in order, although a scheduled, retried or FAILED event then
-                holds up its key, or None to let them overtake each other'
-              optionalOldSelf: true
-              rule: self.?ordering.?mode.hasValue() || self.?priority.?enabled.orValue(false)
-                || self.?mapping.?preset.orValue('Queue') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
-                == 0 || size(self.?mapping.?columns.?key.orValue('key')) == 0 || (oldSelf.hasValue()
-                && !(oldSelf.value().?ordering.?mode.hasValue() || oldSelf.value().?priority.?enabled.orValue(false)
-                || oldSelf.value().?mapping.?preset.orValue('Queue') == 'Queue' ||
-                size(oldSelf.value().?mapping.?columns.?status.orValue('status'))
-                == 0 || size(oldSelf.value().?mapping.?columns.?key.orValue('key'))
-                == 0))
           status:
             default:
               observedGeneration: -1
@@ -3214,10 +2061,6 @@ spec:
         required:
         - spec
         type: object
-        x-kubernetes-validations:
-        - message: 'metadata.name: use at most 50 characters and ''-'' in place of
-            ''.'', because pods and labels are named after it'
-          rule: size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')
     served: false
     storage: false
     subresources:

@@ -102,10 +102,6 @@ spec:
                     maxLength: 253
                     minLength: 1
                     type: string
-                    x-kubernetes-validations:
-                    - message: 'write the name of an object in this namespace: lower
-                        case letters, digits, ''-'' and ''.'''
-                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                 required:
                 - name
                 type: object
@@ -129,9 +125,6 @@ spec:
                   failedBefore:
                     format: date-time
                     type: string
-                    x-kubernetes-validations:
-                    - message: write a time as 2026-12-01T10:00:00Z
-                      rule: self.getFullYear() >= 0
                   ids:
                     items:
                       maxLength: 200
@@ -158,9 +151,6 @@ spec:
                   since:
                     format: date-time
                     type: string
-                    x-kubernetes-validations:
-                    - message: write a time as 2026-12-01T10:00:00Z
-                      rule: self.getFullYear() >= 0
                   topics:
                     items:
                       maxLength: 500
@@ -173,17 +163,7 @@ spec:
                   until:
                     format: date-time
                     type: string
-                    x-kubernetes-validations:
-                    - message: write a time as 2026-12-01T10:00:00Z
-                      rule: self.getFullYear() >= 0
                 type: object
-                x-kubernetes-validations:
-                - message: write one of failedBefore and until
-                  rule: has(self.failedBefore) != has(self.until)
-                - message: with topics or since, write until in place of failedBefore
-                  rule: '!(has(self.failedBefore) && (has(self.topics) || has(self.since)))'
-                - message: since must be before until
-                  rule: '!has(self.since) || !has(self.until) || self.since < self.until'
               suspend:
                 type: boolean
             required:
@@ -192,28 +172,6 @@ spec:
             - requestedBy
             - selection
             type: object
-            x-kubernetes-validations:
-            - message: 'relay, selection, republish, reason and requestedBy are immutable:
-                write another OutboxReplay instead'
-              rule: self.relay == oldSelf.relay && self.selection == oldSelf.selection
-                && self.reason == oldSelf.reason && self.requestedBy == oldSelf.requestedBy
-                && has(self.republish) == has(oldSelf.republish) && (!has(self.republish)
-                || self.republish == oldSelf.republish)
-            - message: 'execute cannot be turned off: write suspend: true to stop'
-              rule: '!(has(oldSelf.execute) && oldSelf.execute) || (has(self.execute)
-                && self.execute)'
-            - message: 'discard is immutable: write another OutboxReplay instead'
-              rule: self.?discard.orValue(false) == oldSelf.?discard.orValue(false)
-            - message: 'only FAILED events can be discarded: write one of discard
-                and republish'
-              rule: '!(self.?discard.orValue(false) && self.?republish.orValue(false))'
-            - message: 'markFailed is immutable: write another OutboxReplay instead'
-              rule: self.?markFailed.orValue(false) == oldSelf.?markFailed.orValue(false)
-            - message: write one of markFailed, discard and republish
-              rule: '!(self.?markFailed.orValue(false) && (self.?discard.orValue(false)
-                || self.?republish.orValue(false)))'
-            - message: 'markFailed needs selection.topics: name the wrong topic'
-              rule: '!self.?markFailed.orValue(false) || has(self.selection.topics)'
           status:
             default:
               observedGeneration: -1
@@ -302,10 +260,6 @@ spec:
         required:
         - spec
         type: object
-        x-kubernetes-validations:
-        - message: 'metadata.name: use at most 50 characters and ''-'' in place of
-            ''.'', because a Job and its pod are named after it'
-          rule: size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')
     served: false
     storage: false
     subresources:
