@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -108,8 +109,8 @@ func (r *Run) UntilDone(ctx context.Context) error {
 			wait = firstWait
 		}
 		r.recordRetry(err)
-		if err := pause(ctx, wait); err != nil {
-			return err
+		if job.SleepExactly(ctx, wait) != nil {
+			return ctx.Err()
 		}
 	}
 }
@@ -158,7 +159,7 @@ func (r *Run) replayPages(ctx context.Context, page []sqlstore.RowKey, left int6
 		left -= moved
 		if moved > 0 {
 			movedAt = time.Now()
-		} else if err := pause(ctx, min(r.HeldFor, pollInterval)); err != nil {
+		} else if err := job.SleepExactly(ctx, min(r.HeldFor, pollInterval)); err != nil {
 			return err
 		}
 		page, err = r.Store.Find(ctx, r.Replay, min(left, pageRows))
@@ -191,18 +192,9 @@ func (r *Run) followEvents(ctx context.Context) {
 			return
 		}
 		hasWaitedEnough := time.Since(changedAt) >= r.QuietFor || time.Since(started) >= maxFollow
-		if hasWaitedEnough || pause(ctx, pollInterval) != nil {
+		if hasWaitedEnough || job.SleepExactly(ctx, pollInterval) != nil {
 			return
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
 	}
 }
 
