@@ -5,10 +5,10 @@
 // # One Publish call
 //
 // Each worker has a Producer (producer.go) with a session: connections, a producer id and the next
-// sequence number of each partition (session.go). Publish looks up the topics, assigns the
-// partitions and splits each partition's events into chunks below the topic's size limit (plan.go).
-// It then sends in rounds (delivery.go). A round sends one chunk per partition, in one request per
-// leader (request.go), and applies the results:
+// sequence number of each partition (session.go). Publish looks up the topics (plan.go), assigns
+// the partitions (partitioner.go) and splits each partition's events into chunks below the topic's
+// size limit (chunk.go). It then sends in rounds (delivery.go). A round sends one chunk per
+// partition, in one request per leader (request.go), and applies the results:
 //
 //   - Appended: the events are Published.
 //   - Refused because of a record: the broker names the record, or the chunk is bisected to find
