@@ -149,7 +149,7 @@ func (d developer) repairOversizedEvent() {
 	d.await("get outboxreplay", `staging-hasty .*FailedAgain`)
 
 	d.push("Gzip", replay("compressed"))
-	d.await("get outboxreplay", `staging-compressed .*True +Replayed`)
+	d.await("get outboxreplay", `staging-compressed .* True +1 +1 +0 +Replayed`)
 	d.await("get outboxrelay", `staging-orders .*Publishing`)
 	d.shop.awaitResult(d.t, "SELECT count(*) FROM outbox", "0")
 }
