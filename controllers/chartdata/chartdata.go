@@ -34,7 +34,8 @@ func Encode(points []Point) string {
 	encoded := make([]string, len(points))
 	var previous int64
 	for i, p := range points {
-		encoded[i] = fmt.Sprintf("%d,%s,%s,%s", p.Time.Unix()-previous, figure(p.AgeSeconds), figure(p.PublishedPerMinute), figure(p.ReadyReplicas))
+		encoded[i] = fmt.Sprintf("%d,%s,%s,%s",
+			p.Time.Unix()-previous, figure(p.AgeSeconds), figure(p.PublishedPerMinute), figure(p.ReadyReplicas))
 		previous = p.Time.Unix()
 	}
 	return strings.Join(encoded, " ")

@@ -115,7 +115,8 @@ func (s *replayScope) resultSummary(status *v1beta1.OutboxReplayStatus) summary 
 		}
 	}
 	if skipped := ptr.Deref(status.Skipped, 0); skipped > 0 {
-		warn(conditions.ReasonEventsChanged, fmt.Sprintf("skipped %d of the selected rows, which had changed since they were counted", skipped))
+		warn(conditions.ReasonEventsChanged, fmt.Sprintf(
+			"skipped %d of the selected rows, which had changed since they were counted", skipped))
 	}
 	if failed := ptr.Deref(status.FailedAgain, 0); failed > 0 {
 		warn(conditions.ReasonFailedAgain, fmt.Sprintf(

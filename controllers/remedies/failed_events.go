@@ -58,7 +58,8 @@ func FailedEvents(effect string, causes []string) string {
 	for _, cause := range causes {
 		failure := failures[cause]
 		if len(causes) > 1 {
-			failure.step = strings.ToUpper(failure.name[:1]) + failure.name[1:] + ": " + strings.ToLower(failure.step[:1]) + failure.step[1:]
+			label := strings.ToUpper(failure.name[:1]) + failure.name[1:]
+			failure.step = label + ": " + strings.ToLower(failure.step[:1]) + failure.step[1:]
 		}
 		names, steps = append(names, failure.name), append(steps, failure.step)
 	}

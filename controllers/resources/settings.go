@@ -128,8 +128,8 @@ func RequiredSubjects(spec *v1beta1.OutboxRelaySpec) []string {
 	return s.SchemaRegistry.RequiredSubjects(spec.EffectiveTopic(), s.Encoding)
 }
 
-// LacksPin reports whether the relays label already encoded Avro payloads with the latest schema
-// version, because the spec pins none for their subject.
+// LacksPin reports whether already encoded Avro payloads would wait once their subject has a second
+// version, because the spec pins none for it.
 func LacksPin(spec *v1beta1.OutboxRelaySpec) bool {
 	s, err := settingsOf(&v1beta1.OutboxRelay{Spec: *spec})
 	return err == nil && s.SchemaRegistry != nil && s.SchemaRegistry.LacksPin(spec.EffectiveTopic())

@@ -25,7 +25,8 @@ func tlsParametersOf(url string) tlsParameters {
 	folder, serviceFile := defaultPaths(runtime.GOOS)
 	found := defaultCertificates(folder)
 	for name, variable := range map[string]string{
-		"sslmode": "PGSSLMODE", "sslrootcert": "PGSSLROOTCERT", "sslcert": "PGSSLCERT", "sslkey": "PGSSLKEY", "sslcertmode": "PGSSLCERTMODE",
+		"sslmode": "PGSSLMODE", "sslrootcert": "PGSSLROOTCERT",
+		"sslcert": "PGSSLCERT", "sslkey": "PGSSLKEY", "sslcertmode": "PGSSLCERTMODE",
 	} {
 		found[name] = cmp.Or(os.Getenv(variable), found[name])
 	}

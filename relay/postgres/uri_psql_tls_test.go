@@ -1,6 +1,7 @@
 package postgres_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -49,7 +50,7 @@ func TestCertificatesOfAURLAreReloadedFromEveryPlace(t *testing.T) {
 			write(t, filepath.Join(home, ".pg_service.conf"), []byte("[shop]\n"+pairs(files, "\n")))
 			t.Setenv("PGSERVICE", "shop")
 		}},
-		{"url", func(files settings.TLS) { url += "&" + pairs(files, "&") }},
+		{"url", func(files settings.TLS) { url = fmt.Sprintf("%s&%s", url, pairs(files, "&")) }},
 	} {
 		serverCA, err := os.ReadFile(m.server.CAFile())
 		require.NoError(t, err)

@@ -98,7 +98,7 @@ const RefusedTimestamp = "the timestamps of records come from the relay's clock,
 	"correct the clock that is wrong, or raise the topic's message.timestamp.before.max.ms or message.timestamp.after.max.ms"
 
 // RetentionChoices follows each request to set retention.policy.
-const RetentionChoices = "Keep leaves published rows in the table, and Delete removes them, with any columns that reach no record"
+const RetentionChoices = "Keep leaves published rows in the table, and Delete removes them, including columns that are not sent"
 
 // HeaderDetail returns the detail that identifies a custom HTTP header's value file, such as
 // "header_0" for the first header.

@@ -23,12 +23,12 @@ func TestEveryCodeBlockHasAMarker(t *testing.T) {
 				assert.NotContains(t, names, name, "%s: duplicate name", page.Path)
 				names = append(names, name)
 			} else if list, ok := strings.CutPrefix(block.Marker, "run by: "); ok {
-				scripts := ""
+				var scripts []string
 				for script := range strings.SplitSeq(list, ", ") {
-					scripts += text(t, script)
+					scripts = append(scripts, text(t, script))
 				}
 				for command := range strings.Lines(block.Code) {
-					assert.Regexp(t, `(?m)^\s*(\w+=\S+ )*`+regexp.QuoteMeta(strings.TrimSpace(command))+`\s`, scripts, page.Path)
+					assert.Regexp(t, `(?m)^\s*(\w+=\S+ )*`+regexp.QuoteMeta(strings.TrimSpace(command))+`\s`, strings.Join(scripts, "\n"), page.Path)
 				}
 			} else if block.Language != "text" {
 				t.Errorf("%s: this block has no marker:\n%s", page.Path, block.Code)

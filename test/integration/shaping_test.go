@@ -95,6 +95,7 @@ func valuesOf(records []*kgo.Record) (values []string) {
 func TestBinaryAvroWaitsForItsPinWhileOtherSubjectsGoOn(t *testing.T) {
 	t.Parallel()
 	inEachMode(t, allModes, func(t *testing.T, f *fleet) {
+		t.Helper()
 		fake, _ := f.useRegistry()
 		config := f.Settings.SchemaRegistry
 		config.SubjectStrategy, config.RecordNameFrom = settings.SubjectByRecord, &settings.ValueSource{Column: "key"}

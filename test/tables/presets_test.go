@@ -109,7 +109,7 @@ func (p presetTable) test(u *user) {
 	require.Equal(t, len(p.answers), strings.Count(u.file(), "# ANSWER spec."), u.file())
 	assert.NotContains(t, u.file(), "Possible:", "relays write the other text columns")
 	if len(p.answers) > 0 {
-		assert.ErrorContains(t, u.validateFleet(p.name), "payload")
+		require.ErrorContains(t, u.validateFleet(p.name), "payload")
 	}
 	for _, answer := range p.answers {
 		u.edit(answer)

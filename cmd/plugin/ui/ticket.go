@@ -77,7 +77,7 @@ func clientUID(r *http.Request) (uid int, isKnown bool) {
 	if client.Addr().Is6() {
 		file += "6"
 	}
-	table, _ := os.ReadFile(file) //nolint:gosec // The name is one of two constants.
+	table, _ := os.ReadFile(file)
 	const uidColumn = 7
 	for line := range strings.Lines(string(table)) {
 		if columns := strings.Fields(line); len(columns) > uidColumn && slices.Equal(columns[1:3], ends) {

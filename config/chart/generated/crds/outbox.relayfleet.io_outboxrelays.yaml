@@ -4546,9 +4546,9 @@ spec:
                     description: 'policy is Keep or Delete. Delete removes published
                       rows after sentSeconds, and needs the DELETE privilege and an
                       index. FAILED rows are never deleted. With claims by shard,
-                      kept rows are marked in the sentAt column. It is required to
-                      add the relays'' columns to a table that has rows. Default:
-                      Delete; Keep with claims in rows.'
+                      kept rows are marked in the sentAt column. You must set it before
+                      the relays'' columns can be added to a table that has rows.
+                      Default: Delete; Keep with claims in rows.'
                     enum:
                     - Keep
                     - Delete

@@ -9,8 +9,8 @@ package v1beta1
 type RetentionApplyConfiguration struct {
 	// policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs the
 	// DELETE privilege and an index. FAILED rows are never deleted. With claims by shard, kept
-	// rows are marked in the sentAt column. It is required to add the relays' columns to a table
-	// that has rows. Default: Delete; Keep with claims in rows.
+	// rows are marked in the sentAt column. You must set it before the relays' columns can be
+	// added to a table that has rows. Default: Delete; Keep with claims in rows.
 	Policy *string `json:"policy,omitempty"`
 	// sentSeconds is how long a row is kept after it is published. Requires policy Delete.
 	// Default: deleted at once; 604800 with claims in rows.
