@@ -20,6 +20,8 @@ import (
 type credentials struct {
 	uri string
 	tls secret.TLSFiles
+	// foundCA is the path of the CA that applies to a URL from the command line, or empty.
+	foundCA string
 }
 
 // login is the driver's configuration for one set of credentials, with what is known about the
@@ -27,6 +29,8 @@ type credentials struct {
 type login struct {
 	config *pgx.ConnConfig
 	pooler *pooler
+	// foundCA is that of the credentials.
+	foundCA string
 }
 
 // Refresh reloads the credential files and renews cloud credentials; call it every few seconds. If
@@ -83,6 +87,11 @@ func (db *DB) reloadCredentials(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// Without its CA, sslmode require accepts any server, so the test below would pass.
+	if use := db.rotation.InUse(); use != nil && use.foundCA != "" && found.foundCA == "" {
+		return &problem.Problem{Code: problem.CredentialsMissing, Details: []string{problem.DetailCA}, Err: fmt.Errorf(
+			"the CA file %s is gone: restore it, or restart the relay to do without it", use.foundCA)}
+	}
 	config := db.config
 	config.pooler = db.poolerAt(found.uri)
 	isReplaced, err := db.rotation.Reload(found, 0, func(*login) (*login, error) {
@@ -93,7 +102,7 @@ func (db *DB) reloadCredentials(ctx context.Context) error {
 		if err != nil {
 			return nil, err
 		}
-		return &login{connection, config.pooler}, db.testConnection(ctx, connection)
+		return &login{connection, config.pooler, found.foundCA}, db.testConnection(ctx, connection)
 	})
 	if isReplaced {
 		db.hasReplacedCredentials.Store(true)
@@ -122,7 +131,8 @@ func (c Config) readCredentials() (credentials, error) {
 	var files secret.Reader
 	found := credentials{uri: uri, tls: files.ReadTLS("database.tls", c.TLS)}
 	if c.URLDecidesTLS() { // The driver reads these files itself. They are read here to notice a rotation.
-		found.tls = files.ReadNamedTLS(tlsParametersOf(uri).files(), "sslrootcert", "sslcert", "sslkey")
+		paths := tlsParametersOf(uri).files()
+		found.tls, found.foundCA = files.ReadNamedTLS(paths, "sslrootcert", "sslcert", "sslkey"), paths.CAFile
 	}
 	return found, secretProblem(files.Err())
 }

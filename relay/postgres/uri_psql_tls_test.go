@@ -66,6 +66,34 @@ func TestCertificatesOfAURLAreReloadedFromEveryPlace(t *testing.T) {
 	}
 }
 
+// A renewal may delete the file before it writes the new one.
+func TestServerStaysVerifiedWhileTheDefaultCAIsGone(t *testing.T) {
+	m, home := startMutualTLS(t), t.TempDir()
+	t.Setenv("HOME", home)
+	serverCA, err := os.ReadFile(m.server.CAFile())
+	require.NoError(t, err)
+	m.config.TLS = certificatesIn(t, filepath.Join(home, ".postgresql"))
+	write(t, m.config.TLS.CAFile, serverCA)
+	m.install(t, m.issue(t, m.ca, certificateRole, time.Hour))
+	url := "postgres://" + certificateRole + "@" + m.server.Address() + "/postgres?sslmode=require"
+	db := database.Open(t, postgres.Config{Database: settings.Database{}.WithURL(url)})
+	require.NoError(t, db.Pool().Ping(t.Context()))
+
+	require.NoError(t, os.Remove(m.config.TLS.CAFile))
+	requireCode(t, problem.CredentialsMissing, db.Refresh(t.Context()))
+	untrusted, err := authority.New("untrusted")
+	require.NoError(t, err)
+	require.NoError(t, m.server.WriteCertificate(untrusted))
+	write(t, m.server.CAFile(), append(untrusted.PEM(), m.ca.PEM()...)) // The client certificates keep their CA.
+	require.NoError(t, m.server.Restart(t.Context()))
+	db.Reconnect()
+	requireCode(t, problem.TLSFailed, db.Classify(db.Pool().Ping(t.Context())))
+
+	write(t, m.config.TLS.CAFile, untrusted.PEM())
+	require.NoError(t, db.Refresh(t.Context()))
+	require.NoError(t, db.Pool().Ping(t.Context()))
+}
+
 func clientCertificateIsRenewed(t *testing.T, m mutualTLS, db *postgres.DB) {
 	t.Helper()
 	serial := func() (number string) {
