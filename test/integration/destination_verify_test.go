@@ -50,7 +50,7 @@ func TestFleetThatHasPublishedCreatesNoNewName(t *testing.T) {
 	_, err = broker.Admin().DescribeTopic(f.Settings.Topic)
 	require.Error(t, err)
 	f.Settings.Topic = f.Name + "-copy"
-	require.Zero(t, provision(), "the topic exists")
+	require.Equal(t, report.ProvisionResult{Created: report.Created{Partitions: 1}}, provision(), "the topic exists, with too few partitions")
 	f.Settings.Topic, f.Settings.Destination.Replaces.Topic = f.Name+"-second", first
 	require.Equal(t, newTopic, provision())
 	f.requireDrains()
