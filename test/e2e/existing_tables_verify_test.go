@@ -211,7 +211,8 @@ func TestHistoryStaysAndTheKeyCanChange(t *testing.T) {
 	require.NoError(t, p.apply(t, spec))
 	defer deleteFleet(t, p.name)
 
-	awaitReason(t, p.name, "Ready", "ExistingRows", "copy the suggested fields first", "Publish sends the rows that it marks too, and deletes them at once")
+	awaitReason(t, p.name, "Ready", "ExistingRows", "copy the suggested fields first",
+		"Publish sends the rows that it marks too, and you must also set spec.retention.policy")
 	var relay v1beta1.OutboxRelay
 	require.NoError(t, testStack.Kubectl.Get(t.Context(), &relay, "outboxrelay/orders", "-n", p.name))
 	require.Regexp(t, `"processed_at".* Copy the suggested fields first`, fleet.Summarize(&relay, time.Now()).Next)
