@@ -39,9 +39,9 @@ END $$`
 )
 
 // TestScalingOnASlowDatabase runs its fleets at the same time, because their relays mostly wait for
-// a trigger.
+// a trigger. Other tests must not run beside it, because the time limit of the burst assumes that
+// the processors have room.
 func TestScalingOnASlowDatabase(t *testing.T) {
-	t.Parallel()
 	needCluster(t)
 	var runs sync.WaitGroup
 	for name, check := range map[string]func(*testing.T){

@@ -78,7 +78,6 @@ func (f *scaledFleet) commitBurst(rows int) {
 // TestScalingBehindASlowLink gives a fleet old rows that it keeps up with, and then a burst beside
 // a blocked row. The link is slower for the first minute after the fleet has grown.
 func TestScalingBehindASlowLink(t *testing.T) {
-	t.Parallel()
 	needCluster(t)
 	broker, link, address := startBrokerBehindLink(t)
 	f := startScaledFleet(t, "scaling", address, "")
