@@ -24,8 +24,9 @@ const (
 	// such as the 10,000 rows that a sample counts, so that only unbounded work can grow.
 	fewRows  = 10_000
 	manyRows = 10 * fewRows
-	// daysAtOnce keeps the full run short, since a case mostly waits. Twelve starve two cores.
-	daysAtOnce = 6
+	// daysAtOnce keeps the full run short, since a case mostly waits. Six can starve two cores until
+	// statements time out, and the relays then repeat work that the test counts.
+	daysAtOnce = 3
 	// inRowsVariable, if 1, measures claims in rows instead. Their guide says where they miss the
 	// bound.
 	inRowsVariable = "COST_IN_ROWS"
