@@ -65,6 +65,8 @@ type fleet struct {
 func TestManyFleets(t *testing.T) {
 	count, err := strconv.Atoi(cmp.Or(os.Getenv("FLEETS"), "60"))
 	require.NoError(t, err)
+	// Most full collections leave megabytes of gaps in the broker's heap, which count as live arrays.
+	t.Setenv("JDK_JAVA_OPTIONS", "-XX:MarkSweepAlwaysCompactCount=1")
 	s := newSite(t, count)
 	s.startRelays()
 	time.Sleep(15 * time.Second) // Relays check their tables, and slow their heartbeats down.
