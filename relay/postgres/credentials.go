@@ -29,8 +29,6 @@ type credentials struct {
 type login struct {
 	config *pgx.ConnConfig
 	pooler *pooler
-	// foundCA is that of the credentials.
-	foundCA string
 }
 
 // Refresh reloads the credential files and renews cloud credentials; call it every few seconds. If
@@ -87,11 +85,6 @@ func (db *DB) reloadCredentials(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Without its CA, sslmode require accepts any server, so the test below would pass.
-	if use := db.rotation.InUse(); use != nil && use.foundCA != "" && found.foundCA == "" {
-		return &problem.Problem{Code: problem.CredentialsMissing, Details: []string{problem.DetailCA}, Err: fmt.Errorf(
-			"the CA file %s is gone: restore it, or restart the relay to do without it", use.foundCA)}
-	}
 	config := db.config
 	config.pooler = db.poolerAt(found.uri)
 	isReplaced, err := db.rotation.Reload(found, 0, func(*login) (*login, error) {
@@ -102,7 +95,7 @@ func (db *DB) reloadCredentials(ctx context.Context) error {
 		if err != nil {
 			return nil, err
 		}
-		return &login{connection, config.pooler, found.foundCA}, db.testConnection(ctx, connection)
+		return &login{connection, config.pooler}, db.testConnection(ctx, connection)
 	})
 	if isReplaced {
 		db.hasReplacedCredentials.Store(true)
@@ -132,6 +125,10 @@ func (c Config) readCredentials() (credentials, error) {
 	found := credentials{uri: uri, tls: files.ReadTLS("database.tls", c.TLS)}
 	if c.URLDecidesTLS() { // The driver reads these files itself. They are read here to notice a rotation.
 		paths := tlsParametersOf(uri).files()
+		if isKnownDefaultCA(paths.CAFile) && !exists(paths.CAFile) {
+			return credentials{}, &problem.Problem{Code: problem.CredentialsMissing, Details: []string{problem.DetailCA}, Err: fmt.Errorf(
+				"the CA file %s is gone: restore it, or restart the relay to do without it", paths.CAFile)}
+		}
 		found.tls, found.foundCA = files.ReadNamedTLS(paths, "sslrootcert", "sslcert", "sslkey"), paths.CAFile
 	}
 	return found, secretProblem(files.Err())

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,8 +23,8 @@ var psqlKeys = []string{"sslrootcert", "sslcert", "sslkey", "sslpassword", "sslc
 // driverName matches the schemes of JDBC, R2DBC, SQLAlchemy, Ecto and Django's PostGIS backend.
 var driverName = regexp.MustCompile(`^(jdbc:|r2dbc:)?(postgres|postgresql|postgis|ecto)(\+\w+)?://`)
 
-func withoutDriverName(url string) string {
-	return driverName.ReplaceAllLiteralString(url, "postgres://")
+func withoutDriverName(uri string) string {
+	return driverName.ReplaceAllLiteralString(uri, "postgres://")
 }
 
 // parseAsPsql parses a URL as psql would. It leaves TLS and missing parts to the driver, which
@@ -45,8 +46,10 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 		return nil, err
 	}
 	effective := tlsParametersOf(found.uri)
-	if effective.disablesTLS() { // The driver would read the CA file even though TLS is off.
-		pairs = append(pairs, "sslrootcert=")
+	// Left to itself, the driver would do without a default CA that has just been deleted, and would
+	// read the CA file even though TLS is off.
+	if found.foundCA != "" || effective.disablesTLS() {
+		pairs = append(pairs, "sslrootcert="+strings.ReplaceAll(url.QueryEscape(found.foundCA), "+", "%20"))
 	}
 	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), nil)
 	if cause := errors.Unwrap(err); cause != nil {

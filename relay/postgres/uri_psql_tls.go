@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync"
 
 	"github.com/jackc/pgservicefile"
 
@@ -75,11 +76,25 @@ func defaultPaths(system string) (folder, serviceFile string) {
 	return folder, serviceFile
 }
 
+// knownDefaultCAs has the paths of the default CAs that have been found. Such a CA still applies
+// when its file is gone, because sslmode require would accept any server without it. This belongs
+// to the process, since a command may open several pools.
+var knownDefaultCAs sync.Map
+
+func isKnownDefaultCA(path string) bool {
+	_, isKnown := knownDefaultCAs.Load(path)
+	return isKnown
+}
+
 // defaultCertificates returns the files in folder that apply without being named. A client
 // certificate and its key only count together.
 func defaultCertificates(folder string) tlsParameters {
 	found := tlsParameters{}
-	if ca := inFolder(folder, "root.crt"); exists(ca) {
+	ca := inFolder(folder, "root.crt")
+	if exists(ca) {
+		knownDefaultCAs.Store(ca, true)
+	}
+	if isKnownDefaultCA(ca) {
 		found["sslrootcert"] = ca
 	}
 	certificate, key := inFolder(folder, "postgresql.crt"), inFolder(folder, "postgresql.key")

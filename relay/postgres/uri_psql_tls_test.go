@@ -1,15 +1,18 @@
 package postgres_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -92,6 +95,64 @@ func TestServerStaysVerifiedWhileTheDefaultCAIsGone(t *testing.T) {
 	write(t, m.config.TLS.CAFile, untrusted.PEM())
 	require.NoError(t, db.Refresh(t.Context()))
 	require.NoError(t, db.Pool().Ping(t.Context()))
+}
+
+// requireWithDefaultCA returns a configuration with sslmode require, whose default CA has not
+// signed the server's certificate. The path of that CA has characters that a URL must escape.
+func requireWithDefaultCA(t *testing.T) (mutualTLS, postgres.Config) {
+	t.Helper()
+	m, home := startMutualTLS(t), filepath.Join(t.TempDir(), "R&D + 100%")
+	t.Setenv("HOME", home)
+	m.config.TLS = certificatesIn(t, filepath.Join(home, ".postgresql"))
+	other, err := authority.New("other")
+	require.NoError(t, err)
+	write(t, m.config.TLS.CAFile, other.PEM())
+	m.install(t, m.issue(t, m.ca, certificateRole, time.Hour))
+	url := "postgres://" + certificateRole + "@" + m.server.Address() + "/postgres?sslmode=require"
+	return m, postgres.Config{Database: settings.Database{}.WithURL(url)}
+}
+
+func TestDefaultCAThatGoesBeforeTheFirstLoginStillApplies(t *testing.T) {
+	m, config := requireWithDefaultCA(t)
+	db := database.Open(t, config)
+
+	require.NoError(t, os.Remove(m.config.TLS.CAFile))
+	err := db.Pool().Ping(t.Context())
+	require.ErrorContains(t, err, m.config.TLS.CAFile+" is gone")
+	requireCode(t, problem.CredentialsMissing, db.Classify(err))
+	_, err = postgres.Open(config) // A relay opens a second pool to create its table.
+	requireCode(t, problem.CredentialsMissing, err)
+
+	serverCA, err := os.ReadFile(m.server.CAFile())
+	require.NoError(t, err)
+	write(t, m.config.TLS.CAFile, serverCA)
+	require.NoError(t, db.Pool().Ping(t.Context()))
+}
+
+// The relay reads the file before the driver does. A named pipe lets the test delete it in between.
+func TestDefaultCAThatGoesWhileItIsReadStillApplies(t *testing.T) {
+	m, config := requireWithDefaultCA(t)
+	db, path := database.Open(t, config), m.config.TLS.CAFile
+	ca, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.NoError(t, os.Remove(path))
+	require.NoError(t, syscall.Mkfifo(path, 0o600))
+
+	var renewal errgroup.Group
+	renewal.Go(func() error {
+		pipe, err := os.OpenFile(path, os.O_WRONLY, 0) // This waits for a reader.
+		if err != nil {
+			return err
+		}
+		_, err = pipe.Write(ca)
+		return errors.Join(err, os.Remove(path), pipe.Close())
+	})
+	err = db.Refresh(t.Context())
+	require.NoError(t, renewal.Wait())
+	requireCode(t, problem.CredentialsInvalid, err)
+
+	write(t, path, ca)
+	requireCode(t, problem.TLSFailed, db.Classify(db.Pool().Ping(t.Context())))
 }
 
 func clientCertificateIsRenewed(t *testing.T, m mutualTLS, db *postgres.DB) {
