@@ -9,6 +9,8 @@ FROM --platform=${BUILDPLATFORM:-linux} golang:1.26 AS build
 ARG VERSION=v0.0.0-dev
 ARG TARGETOS=linux
 ARG TARGETARCH
+# The golang image ignores the toolchain in go.mod, and a cached image may lack that version's security fixes.
+ENV GOTOOLCHAIN=auto
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

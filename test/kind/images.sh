@@ -10,7 +10,10 @@ download_image_parts() {
 	[ -f "$WORK/etcd" ] || (use_test_flags && step "compile etcd" "1 min" compile -C hack/tools/kubernetes build -o "$WORK/etcd" go.etcd.io/etcd/server/v3)
 	kind=$("$(hack/fetch kind)/kind" version -q)
 	ln -sfn "$(go -C / mod download -json "sigs.k8s.io/kind@v$kind" | jq -r .Dir)/images/base/files" "$WORK/kind-files"
-	for module in . hack/licences; do GOMODCACHE=$WORK/modules GOFLAGS=-modcacherw go -C $module mod download; done
+	# To verify the pinned toolchain without a network, Go needs the state of the checksum database, which it keeps in GOPATH.
+	for module in . hack/licences; do
+		GOTOOLCHAIN=auto GOPATH=$WORK/go GOMODCACHE=$WORK/go/pkg/mod GOFLAGS=-modcacherw go -C $module mod download
+	done
 }
 
 # The images get the host's own release of Debian or Ubuntu, whose libraries the packaged programs need.
@@ -90,10 +93,10 @@ configure_node() {
 # Its flags shorten the compilation; the test is about the Dockerfile.
 import_golang_image() {
 	local golang=$WORK/docker/golang
-	mkdir -p "$golang/root/go/pkg/mod"
+	mkdir -p "$golang/root" "$WORK/go/pkg/sumdb"
 	tar -C "$golang" -xf "$WORK/debian.tar"
 	cp -rL "$(go env GOROOT)" "$golang/usr/local/go"
-	cp -r "$WORK/modules/cache" "$golang/root/go/pkg/mod"
+	(cd "$WORK" && cp -r --parents go/pkg/{mod/cache,sumdb} "$golang/root")
 	tar -C "$golang" -c . | quietly docker import --change 'ENV PATH=/usr/local/go/bin:/usr/bin:/bin GOTOOLCHAIN=local GOPROXY=off' \
 		--change 'ENV GOGC=400 GOFLAGS="-tags=nomanager -gcflags=all=-l"' - "$(grep -o 'golang:[0-9.]*' Dockerfile)"
 }
