@@ -9,7 +9,7 @@ FROM --platform=${BUILDPLATFORM:-linux} golang:1.26 AS build
 ARG VERSION=v0.0.0-dev
 ARG TARGETOS=linux
 ARG TARGETARCH
-# The golang image ignores the toolchain in go.mod, and a cached image may lack that version's security fixes.
+# The golang image uses its own Go by default, which may be older than the one in go.mod and lack its security fixes.
 ENV GOTOOLCHAIN=auto
 WORKDIR /src
 COPY go.mod go.sum ./
