@@ -121,12 +121,15 @@ func refuseNewTopic(ctx context.Context, producer *publish.Producer, limits dest
 }
 
 // checkExistingTopic returns errSingleReplica for a topic with one replica, as a consumer creates
-// it by subscribing first. A fleet that may be publishing must not be stopped, so wherever the
-// evidence leaves a doubt, it only adds a warning to created.
+// it by subscribing first. A fleet that may be publishing with this topic must not be stopped, so
+// wherever the evidence leaves a doubt, it only adds a warning to created.
 func checkExistingTopic(
 	ctx context.Context, s settings.Settings, producer *publish.Producer,
 	wanted publish.NewTopic, limits destination.Limits, created *report.Created,
 ) error {
+	if s.Topic == "" { // Every row names its own topic.
+		return nil
+	}
 	layout, err := producer.TopicLayout(ctx)
 	if err != nil {
 		return err
@@ -137,9 +140,9 @@ func checkExistingTopic(
 	if layout.Replicas != 1 || wanted.ReplicationFactor == 1 || layout.Brokers == 1 {
 		return nil
 	}
-	if layout.Brokers >= enoughBrokers && !limits.HasPublished {
+	if layout.Brokers >= enoughBrokers && (limits.IsMoving || !limits.HasPublished) {
 		isUnused, _ := producer.IsTopicUnused(ctx) // A partition that does not answer may have records.
-		if isUnused && !mayHavePublishedElsewhere(ctx, s) {
+		if isUnused && (limits.IsMoving || !mayHavePublishedElsewhere(ctx, s)) {
 			return errSingleReplica
 		}
 	}

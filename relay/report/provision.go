@@ -72,8 +72,9 @@ func (c Created) TopicWarnings(partitions, replicas int) (warnings []string) {
 func SingleReplicaRefusal(topic, accept string) string {
 	return topic + " already exists with a single replica, so losing a broker would lose events; " +
 		"a consumer can create such a topic by subscribing first. It has no records yet: " +
-		"stop its consumers and delete it, so that the next attempt creates it with three replicas; " +
-		"or add replicas with kafka-reassign-partitions.sh, and set min.insync.replicas=2; or accept the risk: " + accept
+		"stop its consumers and delete it, so that the next attempt creates it and asks for three replicas; " +
+		"or add replicas with kafka-reassign-partitions.sh, and set min.insync.replicas=2. " +
+		"If your brokers keep their data in object storage, one replica is normal, and you should accept the topic. To accept it, " + accept
 }
 
 // AcceptInSpec is how a fleet with spec.provision accepts a single replica.

@@ -62,10 +62,10 @@ func (f topicFleet) requireRefused() {
 	f.t.Helper()
 	result := filepath.Join(f.Dir, "result.json")
 	_, err := f.try("provision --create-table --create-topic", "--result", result)
-	require.Regexp(f.t, singleReplicaRefusal+".*delete it.*add replicas.*replicationFactor: 1", fmt.Sprint(err))
+	require.Regexp(f.t, singleReplicaRefusal+".*delete it.*add replicas.*object storage.*accept.*replicationFactor: 1", fmt.Sprint(err))
 	require.Contains(f.t, read(f.t, result), `{"step":"Replicas"`)
 	_, err = f.try(createAndExit)
-	require.Regexp(f.t, singleReplicaRefusal+".*delete it.*add replicas.*start without --create", fmt.Sprint(err))
+	require.Regexp(f.t, singleReplicaRefusal+".*delete it.*add replicas.*object storage.*accept.*start without --create", fmt.Sprint(err))
 }
 
 const drainOnly = "relay --drain --listen= --metrics-listen="
@@ -130,6 +130,31 @@ func TestSingleReplicaStopsNoFleetThatHasPublished(t *testing.T) {
 			f.run("provision --create-table")
 			test.before(f)
 			require.Regexp(t, singleReplicaWarning, f.log("provision --create-table --create-topic"))
+			require.Regexp(t, singleReplicaWarning, f.log(createAndExit))
+		})
+	}
+}
+
+func TestSingleReplicaIsRefusedAsTheNextTopic(t *testing.T) {
+	t.Parallel()
+	for name, fleet := range map[string]string{"named in replaces": "fleet: {name: orders}", "of one resource": "fleet: {namespace: shop, name: orders, uid: one}"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newTopicFleet(t, 3, fleet)
+			f.log(createAndExit)
+			f.insert(nil)
+			f.log(drainOnly)
+			moved := strings.Replace(read(t, f.config), "topic: "+f.Name, "topic: next", 1)
+			if !strings.Contains(fleet, "uid") {
+				moved += "\ndestination: {replaces: {topic: " + f.Name + "}}"
+			}
+			f.write("relay.yaml", moved)
+			f.subscribe("next")
+			f.requireRefused()
+
+			// Once a relay has recorded the new topic, the fleet may be publishing, if only to the rows' own.
+			f.insert(&f.Name)
+			f.log(drainOnly)
 			require.Regexp(t, singleReplicaWarning, f.log(createAndExit))
 		})
 	}

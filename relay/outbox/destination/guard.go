@@ -284,6 +284,8 @@ type Limits struct {
 	// HasPublished says that a record shows published events. False proves nothing, because the fleet
 	// may have published without protection.
 	HasPublished bool
+	// IsMoving says that the fleet may leave the topic or cluster that the record still names.
+	IsMoving bool
 }
 
 // UnnamedError says that the fleet would create a new table or topic in place of the one that it
@@ -319,8 +321,12 @@ func (g *Guard) CreationLimits(ctx context.Context) (limits Limits, err error) {
 	if previous.outbox() != g.own.outbox() && named.Table != table && "public."+named.Table != table {
 		limits.Table = &UnnamedError{"table", table, g.own.OutboxSchema + "." + g.own.OutboxTable}
 	}
+	hasOtherTopic := previous.Topic != "" && previous.Topic != g.own.Topic
+	mayLeaveTopic := previous.Topic == named.Topic || previous.hasSameResource(g.own)
+	leavesCluster := named.ClusterID != "" && named.ClusterID == previous.ClusterID
+	limits.IsMoving = (hasOtherTopic && mayLeaveTopic) || leavesCluster
 	switch {
-	case slices.Contains([]string{"", g.own.Topic, named.Topic}, previous.Topic):
+	case !hasOtherTopic, previous.Topic == named.Topic:
 	case previous.hasSameFleet(g.own):
 		limits.Topic = &UnnamedError{"topic", previous.Topic, g.own.Topic}
 	default:
