@@ -51,11 +51,12 @@ var pollersTables = []pollersTable{
 			CHECK ((lease_until IS NULL) = (status <> 'INPROGRESS'))`,
 		markPublished: "status = 'SENT'", isPublished: "status = 'SENT'",
 	},
-	{ // These are the columns of preset StatusCodes, so the meaning of the codes is known.
+	{ // These are the columns of preset StatusCodes, which say nothing about the meaning of the codes.
 		name: "priorities", diagnosis: `table "public.outbox"`,
 		columns: `id bigserial PRIMARY KEY, event_id uuid NOT NULL, send_status smallint NOT NULL DEFAULT 0,
 			priority integer NOT NULL DEFAULT 0, attempts integer NOT NULL DEFAULT 0, next_attempt_at timestamptz NOT NULL DEFAULT now()`,
 		markPublished: "send_status = 2", isPublished: "send_status = 2",
+		statuses: map[string]string{"ready": "0", "inProgress": "1", "sent": "2", "failed": "3"},
 	},
 	{
 		name: "codes", diagnosis: `table "public.outbox"`,

@@ -58,6 +58,7 @@ var presetTables = map[string]presetTable{
 			INSERT INTO outbox (event_id, payload, send_status, priority, attempts, next_attempt_at)
 			SELECT gen_random_uuid(), 'code ' || code, code, 0, 0, now() FROM unnest('{0,2,4,5}'::int[]) AS code`,
 		problem: `"code":"StatusUnmapped".*send_status`,
+		answers: []string{`    statuses: {ready: "0", inProgress: "1", sent: "2", failed: "3"}`},
 		mapping: `{preset: StatusCodes, headers: [], statuses: {ready: "0", inProgress: "1", sent: "2", failed: "3"},
 			columns: {key: "", createdAt: "", generation: "", lastError: relay_last_error, leaseUntil: relay_lease_until, claimToken: relay_claim_token}}`,
 		records:  []string{"code 0"},
@@ -83,7 +84,7 @@ func TestTablesLeadToTheirPresets(t *testing.T) {
 	buildProgram(t)
 	tests := map[string]func(*user){
 		"added payload": testAddedPayload, "uuid as the payload": testUUIDAsPayload, "token and a key": testTokenOrderedByID,
-		"mapping in the manual": testLabMappingOfTheManual,
+		"mapping in the manual": testLabMappingOfTheManual, "codes of the application": testCodesAreNeverGuessed,
 	}
 	for preset, table := range presetTables {
 		tests[preset] = table.test
@@ -108,10 +109,9 @@ func (p presetTable) test(u *user) {
 	u.run(suggestSpec + " > fields.yaml && mv fields.yaml relay.yaml")
 	require.Equal(t, len(p.answers), strings.Count(u.file(), "# ANSWER spec."), u.file())
 	assert.NotContains(t, u.file(), "Possible:", "relays write the other text columns")
-	if len(p.answers) > 0 {
-		require.ErrorContains(t, u.validateFleet(p.name), "payload")
-	}
 	for _, answer := range p.answers {
+		key, _, _ := strings.Cut(strings.TrimSpace(answer), ":")
+		require.ErrorContains(t, u.validateFleet(p.name), key)
 		u.edit(answer)
 	}
 	require.NoError(t, u.validateFleet(p.name))
@@ -191,4 +191,24 @@ func testTokenOrderedByID(u *user) {
 	u.suggest("--topic", "orders")
 	assert.Regexp(u.t, `(?s)preset: Token.*mode: Key`, u.file())
 	u.requirePublished("", "k 1")
+}
+
+// The table has the columns of preset StatusCodes, but its application writes 1 for sent.
+func testCodesAreNeverGuessed(u *user) {
+	u.sql("CREATE TABLE outbox (" + eventColumns + `, priority int NOT NULL DEFAULT 0, send_status smallint NOT NULL DEFAULT 0,
+		next_attempt_at timestamptz NOT NULL DEFAULT now())`)
+	for _, change := range []string{
+		"INSERT INTO outbox (payload, send_status) VALUES ('waiting', 0), ('sent', 1), ('failed', 2)",
+		"DELETE FROM outbox WHERE send_status = 2",
+		"ALTER TABLE outbox ADD sent_at timestamptz; UPDATE outbox SET sent_at = now() WHERE send_status = 1",
+	} {
+		u.sql(change)
+		require.Contains(u.t, u.suggest("--topic", "orders"), "ANSWER mapping.statuses", change)
+		require.Contains(u.t, u.refused(apply), "mapping.statuses", change)
+	}
+	u.edit(`  statuses: {ready: "0", inProgress: "", sent: "1", failed: "2"}`)
+	u.run(apply)
+	u.run(drain)
+	require.Equal(u.t, []string{"waiting"}, u.records())
+	require.Equal(u.t, []string{"1", "1"}, u.column("SELECT send_status::text FROM outbox"))
 }

@@ -134,7 +134,7 @@ func TestJSONInTextIsStated(t *testing.T) {
 
 func TestStatusValues(t *testing.T) {
 	for want, table := range map[string]Table{
-		"0 7":            table("id int!, payload text, status int!=0, sent_at time", "1|x|7|5"),
+		"0 1":            table("id int!, payload text, published int!=0", "1|x|1"),
 		"N Y":            table("id int!, payload text, sent_yn text!='N'::character varying", "1|x|Y"),
 		"Waiting Gone":   table("id int!, payload text, state text!, sent_at time", "1|x|Gone|5", "2|x|Waiting|-"),
 		"to_send sent":   table("id int!, payload text, step text!", "1|x|sent", "2|x|to_send"),
@@ -147,6 +147,14 @@ func TestStatusValues(t *testing.T) {
 		assert.Equal(t, want, strings.TrimSpace(m.Ready+" "+m.Sent+" "+m.Failed))
 		assert.Empty(t, m.InProgress, "the application's claimed rows have no lease")
 	}
+}
+
+func TestCodesAreAskedAboutEvenIfAMarkExplainsThem(t *testing.T) {
+	s, err := Guess(table("id int!, payload text, status int!=0, sent_at time", "1|x|7|5"), "orders")
+	require.NoError(t, err)
+	require.Len(t, s.Open(), 1)
+	assert.Contains(t, s.Open()[0].Why, `The best guess for ready is "0"`)
+	assert.Equal(t, `{ready: "", inProgress: "", sent: "7", failed: ""}`, s.Open()[0].Value)
 }
 
 func TestSecondFailureStatusIsAskedAbout(t *testing.T) {

@@ -39,6 +39,9 @@ func (g *guesser) guessStatus(s state, hasLease bool) statuses {
 		if values := knownValues(c); len(values) > 0 {
 			e.Why += " Found: " + valueList(values) + "."
 		}
+		if g.preset == settings.PresetStatusCodes {
+			e.Why += " Only if your codes mean the same as those of preset StatusCodes, write " + statusesOf(g.preset.Mapping()).yaml() + "."
+		}
 		e.assumed = statuses{cmp.Or(guessed.ready, "-1"), guessed.inProgress, cmp.Or(guessed.sent, "-2"), guessed.failed}.yaml()
 		if guessed.ready != "" && guessed.sent != "" {
 			e.Why += " The best guess for ready is " + scalar(guessed.ready) + "."
@@ -173,9 +176,6 @@ func (e statusEvidence) guess(hasLease bool) (s statuses) {
 	if flag, isFlag := e.flagStatuses(); isFlag {
 		return flag
 	}
-	if e.g.hasStatusCodes(c) {
-		return statusesOf(settings.PresetStatusCodes.Mapping())
-	}
 	values := knownValues(c)
 	s.failed = best(values, failedWords)
 	if hasLease {
@@ -219,8 +219,8 @@ func (e statusEvidence) flagStatuses() (statuses, bool) {
 // returns "" if they seem safe.
 func (e statusEvidence) doubt(s statuses) string {
 	others := where(e.column.distinctValues(), func(v string) bool { return !s.has(v) && !e.isMarked(v) })
-	hasCodes := e.g.hasStatusCodes(e.column)
-	unknown := where(others, func(v string) bool { return !isStatusWord(v) && !hasCodes })
+	unknown := where(others, func(v string) bool { return !isStatusWord(v) })
+	_, isFlag := e.flagStatuses()
 	waiting := where(others, func(v string) bool { return readyWords.match(v) || retryWords.match(v) })
 	isReady, isSent := func(row int) bool { return e.has(row, s.ready) }, func(row int) bool { return e.has(row, s.sent) }
 	isAnswered := e.column.isOwn() && e.g.looksLikeClaim(e.state) // requireStatus has asked.
@@ -248,6 +248,8 @@ func (e statusEvidence) doubt(s statuses) string {
 	case e.column.startsNull() && !slices.Contains(knownValues(e.column), s.ready):
 		return "A new row may have NULL here, and relays never publish those. " +
 			"Unless the application writes a value, give the column a default first."
+	case e.column.isInteger() && !isFlag:
+		return "Only your application knows what these codes mean."
 	}
 	return ""
 }
