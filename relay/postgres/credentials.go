@@ -124,12 +124,14 @@ func (c Config) readCredentials() (credentials, error) {
 	var files secret.Reader
 	found := credentials{uri: uri, tls: files.ReadTLS("database.tls", c.TLS)}
 	if c.URLDecidesTLS() { // The driver reads these files itself. They are read here to notice a rotation.
-		paths := tlsParametersOf(uri).files()
+		effective := tlsParametersOf(uri)
+		paths := effective.files(uri)
 		if isKnownDefaultCA(paths.CAFile) && !exists(paths.CAFile) {
 			return credentials{}, &problem.Problem{Code: problem.CredentialsMissing, Details: []string{problem.DetailCA}, Err: fmt.Errorf(
 				"the CA file %s is gone: restore it, or restart the relay to do without it", paths.CAFile)}
 		}
-		found.tls, found.foundCA = files.ReadNamedTLS(paths, "sslrootcert", "sslcert", "sslkey"), paths.CAFile
+		found.tls = files.ReadNamedTLS(paths, effective.source("sslrootcert"), effective.source("sslcert"), effective.source("sslkey"))
+		found.foundCA = paths.CAFile
 	}
 	return found, secretProblem(files.Err())
 }

@@ -176,7 +176,15 @@ func parseDriverParts(base string, parameters []parameter) (*pgx.ConnConfig, err
 	return parsed, nil
 }
 
+// parseURI has the driver parse a URI. With keys, it refuses all other parameters, and reads none of
+// the certificate files that the environment names. The URI must then have a query.
 func parseURI(uri string, keys []string) (*pgx.ConnConfig, error) {
+	if keys != nil {
+		if !strings.HasSuffix(uri, "?") {
+			uri += "&"
+		}
+		uri, keys = uri+"sslrootcert=&sslcert=&sslkey=", slices.Concat(keys, []string{"sslrootcert", "sslcert", "sslkey"})
+	}
 	return pgx.ParseConfigWithOptions(uri, pgx.ParseConfigOptions{
 		ParseConfigOptions: pgconn.ParseConfigOptions{ConnStringAllowedKeys: keys},
 	})

@@ -20,6 +20,9 @@ import (
 // user's own command line may pass them on.
 var psqlKeys = []string{"sslrootcert", "sslcert", "sslkey", "sslpassword", "sslcertmode", "passfile"}
 
+// withoutTLS is the query of a URI for which the driver reads none of the files that PGSSL* names.
+const withoutTLS = "?sslmode=disable&sslrootcert=&sslnegotiation=postgres"
+
 // driverName matches the schemes of JDBC, R2DBC, SQLAlchemy, Ecto and Django's PostGIS backend.
 var driverName = regexp.MustCompile(`^(jdbc:|r2dbc:)?(postgres|postgresql|postgis|ecto)(\+\w+)?://`)
 
@@ -37,7 +40,7 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	}
 	// The base is parsed alone first, so that a later error is about a parameter and cannot quote the
 	// password.
-	login, err := parseURI(base+"?sslmode=disable&sslrootcert=&sslnegotiation=postgres", nil)
+	login, err := parseURI(base+withoutTLS, nil)
 	if err != nil {
 		return nil, errURI
 	}
@@ -47,8 +50,8 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	}
 	effective := tlsParametersOf(found.uri)
 	// Left to itself, the driver would do without a default CA that has just been deleted, and would
-	// read the CA file even though TLS is off.
-	if found.foundCA != "" || effective.disablesTLS() {
+	// read a CA file that it does not use.
+	if found.foundCA != "" || effective.ignoresCA(found.uri) {
 		pairs = append(pairs, "sslrootcert="+strings.ReplaceAll(url.QueryEscape(found.foundCA), "+", "%20"))
 	}
 	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), nil)

@@ -151,5 +151,8 @@ func TestSecretInPlaceOfAPathOfTheURLIsNotQuoted(t *testing.T) {
 	}
 	t.Setenv("PGSSLCERT", "madeupword")
 	t.Setenv("PGSSLKEY", "madeupword")
-	requireNamed("sslkey", "")
+	requireNamed("PGSSLCERT", "")
+	requireNamed("PGSSLKEY", "")
+	t.Setenv("PGSSLROOTCERT", "madeupword")
+	requireNamed("PGSSLROOTCERT", "")
 }

@@ -6,9 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/jackc/pgservicefile"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -20,15 +23,16 @@ import (
 // tlsParameters has the values of connection parameters by name. An empty value means none.
 type tlsParameters map[string]string
 
+var tlsVariables = map[string]string{
+	"sslmode": "PGSSLMODE", "sslrootcert": "PGSSLROOTCERT", "sslcert": "PGSSLCERT", "sslkey": "PGSSLKEY", "sslcertmode": "PGSSLCERTMODE",
+}
+
 // tlsParametersOf takes each parameter from the first place that has it: the URL, the service in
 // PGSERVICE, its PG variable, or the user's default files.
 func tlsParametersOf(url string) tlsParameters {
 	folder, serviceFile := defaultPaths(runtime.GOOS)
 	found := defaultCertificates(folder)
-	for name, variable := range map[string]string{
-		"sslmode": "PGSSLMODE", "sslrootcert": "PGSSLROOTCERT",
-		"sslcert": "PGSSLCERT", "sslkey": "PGSSLKEY", "sslcertmode": "PGSSLCERTMODE",
-	} {
+	for name, variable := range tlsVariables {
 		found[name] = cmp.Or(os.Getenv(variable), found[name])
 	}
 	maps.Copy(found, serviceParameters(cmp.Or(os.Getenv("PGSERVICEFILE"), serviceFile)))
@@ -47,12 +51,43 @@ func (t tlsParameters) disablesTLS() bool {
 	return t["sslmode"] == "disable" && t["sslrootcert"] != "system"
 }
 
-// files returns the certificate files that a connection uses.
-func (t tlsParameters) files() (files settings.TLS) {
+// ignoresCA says whether the driver would verify none of the URL's hosts. It is false in doubt.
+func (t tlsParameters) ignoresCA(url string) bool {
+	base, parameters, _ := splitURI(url) // parseAsPsql reports the error.
+	var pairs []string
+	for _, p := range parameters {
+		if slices.Contains(driverKeys, p.name) {
+			pairs = append(pairs, p.raw)
+		}
+	}
+	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), driverKeys)
+	if err != nil || t["sslrootcert"] == "system" {
+		return t.disablesTLS()
+	}
+	mode := t["sslmode"]
+	return !slices.ContainsFunc(hosts(parsed), func(host *pgconn.FallbackConfig) bool {
+		network, _ := pgconn.NetworkAddress(host.Host, host.Port)
+		if mode == "prefer" || (mode == "" && isLocal(host)) { // The driver turns prefer into require for a direct handshake.
+			return network != "unix" && parsed.SSLNegotiation == "direct"
+		}
+		return network != "unix" && mode != "disable" && mode != "allow"
+	})
+}
+
+// source names a parameter for an error message, by its PG variable if the value comes from there.
+func (t tlsParameters) source(name string) string {
+	if variable := tlsVariables[name]; os.Getenv(variable) == t[name] {
+		return variable
+	}
+	return name
+}
+
+// files returns the certificate files that a connection to the URL uses.
+func (t tlsParameters) files(url string) (files settings.TLS) {
 	if t.disablesTLS() {
 		return files
 	}
-	if t["sslrootcert"] != "system" {
+	if t["sslrootcert"] != "system" && !t.ignoresCA(url) {
 		files.CAFile = t["sslrootcert"]
 	}
 	if t["sslcertmode"] != "disable" {

@@ -199,6 +199,39 @@ func TestUnusedCertificateFilesMayBeMissing(t *testing.T) {
 	}
 }
 
+func TestMissingCAOnlyStopsAConnectionThatWouldUseIt(t *testing.T) {
+	t.Setenv("PGSSLROOTCERT", "/absent")
+	for url, isUsed := range map[string]bool{
+		"127.0.0.1/shop": false, "db.invalid/shop?sslmode=disable": false, "db.invalid/shop?sslmode=allow": false,
+		"db.invalid/shop?sslmode=prefer&application_name=a": false, "/shop?host=/run/postgresql&sslmode=verify-full": false,
+		"db.invalid/shop?sslrootcert=system": false, "db.invalid/shop?sslmode=require&sslrootcert=": false,
+		"db.invalid/shop": true, "127.0.0.1,db.invalid/shop": true, "127.0.0.1/shop?host=db.invalid": true,
+		"127.0.0.1/shop?sslmode=require": true, "127.0.0.1/shop?ssl=true": true, "127.0.0.1/shop?sslnegotiation=direct": true,
+		"127.0.0.1/shop?sslmode=verify-ca": true, "127.0.0.1/shop?sslmode=verify-full": true,
+	} {
+		db, err := postgres.Open(postgres.Config{Database: settings.Database{}.WithURL("postgres://app@" + url), ByShard: true})
+		if isUsed {
+			require.ErrorContains(t, err, "PGSSLROOTCERT: no such file", url)
+			continue
+		}
+		require.NoError(t, err, url)
+		db.Close()
+	}
+}
+
+func TestURIInAFileIgnoresTheCertificatesOfTheEnvironment(t *testing.T) {
+	m := startMutualTLS(t)
+	m.writeURI(t, certificateRole, "")
+	m.install(t, m.issue(t, m.ca, certificateRole, time.Hour))
+	for _, variable := range []string{"PGSSLROOTCERT", "PGSSLCERT", "PGSSLKEY"} {
+		t.Setenv(variable, "/absent")
+	}
+	db, err := postgres.Open(m.config)
+	require.NoError(t, err)
+	defer db.Close()
+	require.NoError(t, db.Pool().Ping(t.Context()))
+}
+
 // The expected paths are those of defaults_windows.go in the driver's package pgconn.
 func TestDefaultPathsOnWindows(t *testing.T) {
 	home, appData := t.TempDir(), t.TempDir()
