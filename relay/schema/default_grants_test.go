@@ -25,7 +25,8 @@ func TestDefaultGrantsNameRolesOtherThanTheApplication(t *testing.T) {
 		ALTER DEFAULT PRIVILEGES FOR ROLE shop IN SCHEMA public GRANT ALL ON TABLES TO anon, %role;
 		ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT SELECT, INSERT ON TABLES TO %role_app;
 		ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT SELECT ON TABLES TO %role_reports, %role_outsider`)
-	database.Exec(t, d.Owner, ddl)
+	// The printed DDL revokes the access that anon has to a table that the user has written.
+	database.Exec(t, d.Owner, ddl+"GRANT ALL ON outbox, relayfleet_crashes, relayfleet_replay TO anon")
 	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
 
 	found := find(checkAll(t, checker), problem.DefaultGrants)

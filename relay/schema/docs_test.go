@@ -43,8 +43,9 @@ func printed(t *testing.T, preset, name string) string {
 	if preset == "Queue" {
 		return text
 	}
-	// The page shows the trigger and the own tables once, so the others must print the same.
+	// The page shows the trigger, the own tables and the blocks for web roles once, so the others must print the same.
 	audit := regexp.MustCompile(`(?s)-- The audit table of replays.*?\n\);\n`)
+	text = regexp.MustCompile(`(?s)DO \$.*?\$;\n`).ReplaceAllString(text, "")
 	text = regexp.MustCompile(`(?s)-- Wakes a relay.*?EXECUTE FUNCTION .*?;\n`).ReplaceAllString(text, "")
 	text = regexp.MustCompile(`(?s)-- The fleet and the destination.*?TO PUBLIC;.*?\n`).ReplaceAllString(text, "")
 	return strings.Replace(text, audit.FindString(printed(t, "Queue", name)), "", 1)

@@ -1,6 +1,7 @@
 package schema_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -13,15 +14,15 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
-// favourWebRoles gives every new table and sequence to two web roles and to the role %role_other.
+// favourWebRoles gives every new table and sequence to three web roles and to the role %role_other.
 // Roles belong to the whole server, so parallel tests share the web roles.
 func favourWebRoles(t *testing.T, d database.Database) {
 	t.Helper()
-	execAsSuperuser(t, d, `DO $$ BEGIN CREATE ROLE authenticated; CREATE ROLE web_anon;
+	execAsSuperuser(t, d, `DO $$ BEGIN CREATE ROLE anonymous; CREATE ROLE authenticated; CREATE ROLE web_anon;
 		EXCEPTION WHEN duplicate_object OR unique_violation THEN END $$;
 		CREATE ROLE %role_other;
-		ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT ALL ON TABLES TO authenticated, web_anon, %role_other;
-		ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT ALL ON SEQUENCES TO authenticated, web_anon, %role_other`)
+		ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT ALL ON TABLES TO anonymous, authenticated, web_anon, %role_other;
+		ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT ALL ON SEQUENCES TO anonymous, authenticated, web_anon, %role_other`)
 }
 
 // grantedRelations names the tables and sequences on which the role itself has a privilege.
@@ -46,6 +47,7 @@ func TestApplyRevokesWebRolesAsItCreatesTables(t *testing.T) {
 	requireNoAccess := func(string) {
 		require.Empty(t, grantedRelations(t, d, "authenticated"))
 		require.Empty(t, grantedRelations(t, d, "web_anon"))
+		require.Empty(t, grantedRelations(t, d, "anonymous"))
 	}
 	_, err := ownerChecker(t, d, use).Apply(t.Context(), schema.Changes{Role: d.Role, OwnSchema: true, Show: requireNoAccess})
 	require.NoError(t, err)
@@ -93,6 +95,31 @@ func TestPrintedFixRevokesWebRolesOnlyFromNewTables(t *testing.T) {
 	database.Exec(t, d.Owner, "GRANT SELECT ON "+strings.Join(all, ", ")+" TO authenticated")
 	paste(fix)
 	require.Equal(t, all, grantedRelations(t, d, "authenticated"))
+}
+
+// The role anon does not exist here. The statements are split as simple migration tools do it.
+func TestPrintedDDLRevokesWebRolesOnlyFromNewTables(t *testing.T) {
+	t.Parallel()
+	for _, preset := range settings.Presets() {
+		d, _ := newQueueForWebRoles(t, outbox.Table{Schema: "public", Name: `$revoke_created$ "%s'`})
+		text, err := schema.Changes{Role: d.Role, OwnSchema: true}.Print(preset, d.Table, schema.Use{ExactlyOnce: preset == "Queue"})
+		require.NoError(t, err)
+		statements := regexp.MustCompile(`(?s).*?; *(--[^\n]*)?\n`).FindAllString(text, -1)
+		require.Equal(t, text, strings.Join(statements, ""))
+		for _, statement := range statements {
+			database.Exec(t, d.Owner, statement)
+		}
+		for _, role := range []string{"anonymous", "authenticated", "web_anon"} {
+			require.Empty(t, grantedRelations(t, d, role), preset)
+		}
+
+		// By default, psql goes on after the error that the table exists.
+		database.Exec(t, d.Owner, "GRANT INSERT ON "+d.Table.SQL()+", relayfleet.relayfleet_destination TO authenticated")
+		for _, statement := range statements {
+			_, _ = d.Owner.Exec(t.Context(), statement)
+		}
+		require.Equal(t, []string{d.Table.Name, "relayfleet_destination"}, grantedRelations(t, d, "authenticated"), preset)
+	}
 }
 
 func TestWebRoleKeepsAccessAsOwnerOrRelay(t *testing.T) {

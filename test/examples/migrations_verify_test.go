@@ -174,7 +174,12 @@ func TestFlywayKeepsTheOutbox(t *testing.T) {
 	// As a migration, the printed SQL needs no setting.
 	write(t, filepath.Join(flyway.dir, "src/main/resources/db/migration/V2__outbox.sql"), printed(t, block(t, tableBlock)))
 	s := emptyShop(t)
+	s.exec("DO $$ BEGIN CREATE ROLE anon; EXCEPTION WHEN duplicate_object THEN END $$")
+	s.execAs("owner", "ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO anon")
 	s.as("owner", flyway).run(t)
 	require.Equal(t, newShop(t).column(relayObjects), s.column(relayObjects))
+	const openToAnon = "SELECT relname::text FROM pg_class WHERE relkind = 'r' AND has_table_privilege('anon', oid, 'INSERT')"
+	require.Contains(t, s.column(openToAnon), "flyway_schema_history")
+	require.NotRegexp(t, "outbox|relayfleet", s.column(openToAnon))
 	s.requireWorking()
 }

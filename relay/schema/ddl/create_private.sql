@@ -3,17 +3,9 @@
 DECLARE
     relation CONSTANT text := {{.Name}};
     is_new CONSTANT boolean := to_regclass(relation) IS NULL;
+    created oid[];
     revocation text;
 BEGIN
 {{.Create -}}
-FOR revocation IN
-    SELECT format('REVOKE ALL ON TABLE %s FROM %I', c.oid::regclass, r.rolname)
-    FROM pg_class AS c
-    JOIN pg_roles AS r ON r.rolname IN ({{.Roles}}) AND r.oid <> c.relowner
-    WHERE is_new AND c.relkind IN ('r', 'S') AND (c.oid = to_regclass(relation) OR c.oid IN (
-        SELECT objid FROM pg_depend  -- the sequence of an identity column
-        WHERE classid = 'pg_class'::regclass AND refclassid = classid AND refobjid = to_regclass(relation) AND deptype = 'i'))
-LOOP
-    EXECUTE revocation;
-END LOOP;
-END
+IF is_new THEN created := ARRAY[to_regclass(relation)]; END IF;
+{{template "revoke_web_access.sql" . -}}

@@ -61,20 +61,6 @@ func CreateOwnTable(table facts.OwnTable) (statements []string) {
 	return append(statements, withoutWebAccess(OwnTable(table.Table), table.Table, table.WebRoles))
 }
 
-// withoutWebAccess extends the DDL that creates a table or a sequence, so that the roles get no
-// access to it. The result is one statement, and thus one transaction even if it is pasted into
-// psql.
-func withoutWebAccess(create string, relation outbox.Table, roles []string) string {
-	if len(roles) == 0 {
-		return create
-	}
-	var names []string
-	for _, role := range roles {
-		names = append(names, literal(role))
-	}
-	return doBlock("create_private", facts.Fragments{"Create": create, "Name": literal(relation.SQL()), "Roles": list(names)}) + "\n"
-}
-
 // AddColumns returns an ADD COLUMN statement for each named column that is missing and can be
 // added. It leaves the column that orders events to AddNumber.
 func AddColumns(f facts.Facts, names ...string) (statements []string) {

@@ -43,6 +43,11 @@ func (changes Changes) print(o facts.Outbox) (string, error) {
 	}
 	destinations := changes.ownSchemas().Table(o.Table, sqlstore.DestinationTableName)
 	text := changes.essentials(o) + createAll(o.StoreSQL().Indexes(sqlstore.Layout{})[len(baseIndexes(o)):]) + OwnTable(destinations)
+	tables := []outbox.Table{o.Table, destinations}
+	for _, name := range o.OwnTableNames() {
+		tables = append(tables, changes.ownSchemas().Table(o.Table, name))
+	}
+	text = migrationWithoutWebAccess(text, tables)
 	if changes.Role == "" {
 		return text, nil
 	}

@@ -69,8 +69,8 @@ type DefaultGrant struct {
 	Logins []string
 }
 
-// WebRoles are the roles of requests from the internet in Supabase and PostgREST.
-var WebRoles = []string{"anon", "authenticated", "web_anon"}
+// WebRoles are the roles of requests from the internet in Supabase, Neon and PostgREST.
+var WebRoles = []string{"anon", "anonymous", "authenticated", "web_anon"}
 
 // ReadWebRoles returns the WebRoles that default privileges may give access to a new table or
 // sequence in the schema. It leaves out the session's role and that of the relays.
