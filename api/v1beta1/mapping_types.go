@@ -49,8 +49,8 @@ type Mapping struct {
 	// +optional
 	Headers []HeaderColumn `json:"headers,omitempty"`
 
-	// filter selects the rows to publish. Relays neither read nor change the others. Default:
-	// all rows.
+	// filter selects the rows to publish. Relays neither read nor change the others. To remove
+	// it, suspend the fleet. Default: all rows.
 	// +optional
 	Filter *Filter `json:"filter,omitempty"`
 }

@@ -51,6 +51,46 @@ func TestInvalidObjectsAreRefusedWithRemedy(t *testing.T) {
 	})
 }
 
+// lostFilter is the refusal of an update, which TestFilterIsOnlyRemovedOnPurpose shows.
+const lostFilter = "without mapping.filter, relays would publish all other rows"
+
+func TestFilterIsOnlyRemovedOnPurpose(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	spec := func(value any, path ...string) func(map[string]any) {
+		return set(t, value, append([]string{"spec"}, path...)...)
+	}
+	tableRef := func(name string) func(map[string]any) {
+		return both(spec(nil, "table"), spec(object("schema", "public", "name", name), "tableRef"))
+	}
+	filter := func(value string) func(map[string]any) {
+		return spec(object("column", "target", "values", []any{value}), "mapping", "filter")
+	}
+	stored := unstructuredOf(t, f.outbox())
+	both(spec("messages", "table"), filter("kafka"))(stored.Object)
+	require.NoError(t, admin.Create(t.Context(), stored))
+	removeFilter := func(change func(map[string]any)) error {
+		changed := stored.DeepCopy()
+		both(spec(nil, "mapping", "filter"), change)(changed.Object)
+		return admin.Update(t.Context(), changed, client.DryRunAll)
+	}
+	for name, change := range map[string]func(map[string]any){
+		"alone": both(), "with the mapping": spec(nil, "mapping"), "not suspended": spec(false, "suspend"),
+		"with the schema": spec("public.messages", "table"), "as a reference": tableRef("messages"),
+	} {
+		require.ErrorContains(t, removeFilter(change), lostFilter, name)
+	}
+	for name, change := range map[string]func(map[string]any){
+		"another filter": filter("events"), "suspended by the edit": spec(true, "suspend"),
+		"another table": spec("outbox", "table"), "another schema": spec("shop.messages", "table"), "another reference": tableRef("Messages"),
+	} {
+		require.NoError(t, removeFilter(change), name)
+	}
+	spec(true, "suspend")(stored.Object)
+	require.NoError(t, admin.Update(t.Context(), stored))
+	require.NoError(t, removeFilter(spec(nil, "suspend")), "the fleet is suspended")
+}
+
 func TestMutableReplayFields(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

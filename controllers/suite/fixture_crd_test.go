@@ -24,7 +24,11 @@ type kind struct {
 func kinds() []kind {
 	return []kind{
 		{
-			plural: "outboxrelays", spec: "OutboxRelay spec", status: "OutboxRelay status", samples: "../../config/samples/*.yaml", invalid: invalidRelays,
+			plural: "outboxrelays", spec: "OutboxRelay spec", status: "OutboxRelay status", samples: "../../config/samples/*.yaml",
+			invalid: func(t *testing.T) []invalid {
+				t.Helper()
+				return append(invalidRelays(t), invalid{name: "lost filter", want: lostFilter})
+			},
 		},
 		{
 			plural: "outboxreplays", spec: "OutboxReplay spec", status: "OutboxReplay status", samples: "../../config/samples/replays/*.yaml",

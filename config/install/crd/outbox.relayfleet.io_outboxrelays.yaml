@@ -3910,7 +3910,8 @@ spec:
                     type: object
                   filter:
                     description: 'filter selects the rows to publish. Relays neither
-                      read nor change the others. Default: all rows.'
+                      read nor change the others. To remove it, suspend the fleet.
+                      Default: all rows.'
                     properties:
                       column:
                         description: 'column is the column to compare: text, uuid,
@@ -4547,8 +4548,9 @@ spec:
                       rows after sentSeconds, and needs the DELETE privilege and an
                       index. FAILED rows are never deleted. With claims by shard,
                       kept rows are marked in the sentAt column. You must set it before
-                      the relays'' columns can be added to a table that has rows.
-                      Default: Delete; Keep with claims in rows.'
+                      the relays'' columns can be added to a table that has rows,
+                      and once the table keeps its rows. Default: Delete; Keep with
+                      claims in rows.'
                     enum:
                     - Keep
                     - Delete
@@ -5740,6 +5742,16 @@ spec:
                 size(oldSelf.value().?mapping.?columns.?status.orValue('status'))
                 == 0 || size(oldSelf.value().?mapping.?columns.?key.orValue('key'))
                 == 0))
+            - fieldPath: .mapping
+              message: 'without mapping.filter, relays would publish all other rows
+                of the table too: restore the filter, or write suspend: true in the
+                edit that removes it'
+              rule: '!oldSelf.?mapping.?filter.hasValue() || self.?mapping.?filter.hasValue()
+                || self.?suspend.orValue(false) || oldSelf.?suspend.orValue(false)
+                || (has(self.tableRef) ? self.tableRef.schema + ''.'' + self.tableRef.name
+                : self.table.contains(''.'') ? self.table : ''public.'' + self.table)
+                != (has(oldSelf.tableRef) ? oldSelf.tableRef.schema + ''.'' + oldSelf.tableRef.name
+                : oldSelf.table.contains(''.'') ? oldSelf.table : ''public.'' + oldSelf.table)'
           status:
             default:
               observedGeneration: -1

@@ -28,8 +28,8 @@ type MappingApplyConfiguration struct {
 	Statuses *StatusesApplyConfiguration `json:"statuses,omitempty"`
 	// headers lists extra record headers, each from a column or a constant.
 	Headers []HeaderColumnApplyConfiguration `json:"headers,omitempty"`
-	// filter selects the rows to publish. Relays neither read nor change the others. Default:
-	// all rows.
+	// filter selects the rows to publish. Relays neither read nor change the others. To remove
+	// it, suspend the fleet. Default: all rows.
 	Filter *FilterApplyConfiguration `json:"filter,omitempty"`
 }
 
