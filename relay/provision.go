@@ -140,7 +140,9 @@ func applyAndRecordCreated(
 	}
 	show, addsSomething := changes.Show, false
 	changes.Show = func(statement string) {
-		addsSomething = addsSomething || !strings.HasPrefix(summaryOf(statement), "GRANT ") // Every run repeats the grants.
+		summary := summaryOf(statement)
+		isGrantOrRecord := strings.HasPrefix(summary, "GRANT ") || strings.Contains(summary, "relayfleet:record_adoption")
+		addsSomething = addsSomething || !isGrantOrRecord
 		show(statement)
 	}
 	err = applyAsOwner(ctx, s, db, checker, changes)

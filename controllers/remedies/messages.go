@@ -61,6 +61,8 @@ func fill(message string, spec *v1beta1.OutboxRelaySpec, details []string) strin
 			return problem.MovedTo(details)
 		case "{afterPublishing}":
 			return afterPublishing(spec, details)
+		case "{retentionAdvice}":
+			return problem.RetentionAdvice(details)
 		case "{preset}":
 			return presetName(details)
 		case "{uri}":

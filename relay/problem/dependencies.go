@@ -319,6 +319,13 @@ var (
 			"If it means something else, or relays have served the table, leave it unmapped, and " +
 			"[decide what to do with the existing rows](../guides/tables.md#existing-rows).",
 	})
+	RetentionMissing = define("RetentionMissing", Row{
+		Dependency: Schema, Severity: Blocking, Recovery: NeedsUser,
+		Message: "table {table} keeps its published rows, but the spec has no retention.policy, so relays would delete them: {retentionAdvice}",
+		Meaning: "The table was last prepared or served with `retention.policy: Keep` or with `sentSeconds`, " +
+			"and these settings have no `retention`.",
+		Action: "Write the line from the message. The table [stores your answer](../guides/tables.md#the-table-stores-your-retention).",
+	})
 	ReplicaIdentityMissing = define("ReplicaIdentityMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {affectedTable} is in a publication and has no suitable replica identity, " +

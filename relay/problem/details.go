@@ -100,6 +100,20 @@ const RefusedTimestamp = "the timestamps of records come from the relay's clock,
 // RetentionChoices follows each request to set retention.policy.
 const RetentionChoices = "Keep leaves published rows in the table, and Delete removes them, including columns that are not sent"
 
+// SentSecondsDetail returns the detail of a RetentionMissing whose table keeps its rows for a time.
+func SentSecondsDetail(seconds int) string { return fmt.Sprint("sentSeconds_", seconds) }
+
+var sentSecondsDetail = regexp.MustCompile(`^sentSeconds_(\d+)$`)
+
+// RetentionAdvice names the line that the settings have lost, from the details of RetentionMissing.
+func RetentionAdvice(details []string) string {
+	retention := "{policy: Keep}"
+	if at := slices.IndexFunc(details, sentSecondsDetail.MatchString); at >= 0 {
+		retention = sentSecondsDetail.ReplaceAllString(details[at], "{policy: Delete, sentSeconds: $1}")
+	}
+	return "write `retention: " + retention + "` to go on keeping them, or `retention: {policy: Delete}` to delete each row as it is published"
+}
+
 // HeaderDetail returns the detail that identifies a custom HTTP header's value file, such as
 // "header_0" for the first header.
 func HeaderDetail(index int) string { return fmt.Sprint("header_", index) }

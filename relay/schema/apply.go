@@ -161,8 +161,11 @@ func (p *planner) planFixes(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if len(first) == 0 && p.facts.HasNewRetention() { // It comes first, because nothing asks again once the columns exist.
+			first = append(ddl.CreateOwnTable(p.facts.Crashes()), ddl.RecordAdoption(p.facts, p.facts.Adoption.State))
+		}
 		fixes = append(first, fixes...)
-	case p.changes.ExistingRows != "": // Record the choice, or a rerun would skip rows inserted since.
+	case p.changes.ExistingRows != "" || p.facts.HasNewRetention(): // Without a record, a rerun would skip rows inserted since.
 		fixes = append(fixes, ddl.RecordAdoption(p.facts, p.changes.ExistingRows))
 	}
 	p.Statements = ddl.Distinct(fixes)

@@ -40,6 +40,8 @@ type Checker struct {
 	monitorBlocks atomic.Bool
 	// isServed says that a check has found a table that relays have served.
 	isServed atomic.Bool
+	// hasStarted says that Check has passed.
+	hasStarted atomic.Bool
 	// mayPurge is the verdict of a relay's latest check on deleting marked rows.
 	mayPurge atomic.Bool
 	// latestOwnTables are the relayfleet_* tables that the latest check has found, or nil.
@@ -57,10 +59,10 @@ func New(db *postgres.DB, table outbox.Table, m outbox.Mapping, use Use) *Checke
 
 // Check decides whether a relay may start to claim. It returns the first blocking finding, or a
 // database error, as a *problem.Problem. With claims by shard, a successful check also records in
-// the database that relays now use the table.
+// the database that relays now use the table, and the first one records their retention.
 func (c *Checker) Check(ctx context.Context) error {
 	needsAll := c.monitorBlocks.Load()
-	found, err := c.run(ctx, facts.Caller{IsRelay: true, IsWaiting: true}, func(ctx context.Context, r *run) {
+	found, err := c.run(ctx, facts.Caller{IsRelay: true, IsWaiting: true, HasStarted: c.hasStarted.Load()}, func(ctx context.Context, r *run) {
 		c.checkEssentials(ctx, r)
 		if needsAll {
 			c.checkTheRest(ctx, r)
@@ -72,16 +74,20 @@ func (c *Checker) Check(ctx context.Context) error {
 	if err == nil {
 		err = Blocks(found.Findings)
 	}
-	if err == nil && needsAll {
+	if err != nil {
+		return checkError(err)
+	}
+	if needsAll {
 		c.monitorBlocks.Store(false)
 	}
-	return checkError(err)
+	c.hasStarted.Store(true)
+	return nil
 }
 
 // Monitor runs all rules for a running relay. If it finds a blocking problem, Check also fails
 // until that problem is fixed.
 func (c *Checker) Monitor(ctx context.Context) (Report, error) {
-	found, err := c.runAll(ctx, facts.Caller{IsRelay: true})
+	found, err := c.runAll(ctx, facts.Caller{IsRelay: true, HasStarted: c.hasStarted.Load()})
 	if err == nil {
 		c.monitorBlocks.Store(Blocks(found.Findings) != nil)
 	}
@@ -207,7 +213,7 @@ func (c *Checker) checkEssentials(ctx context.Context, r *run) {
 
 func checkDefinitionByShard(ctx context.Context, r *run) {
 	r.read(ctx, facts.ReadRetentionNeed)
-	r.judge(rules.ReplicaIdentity, rules.UpdateRules)
+	r.judge(rules.MissingRetention, rules.ReplicaIdentity, rules.UpdateRules)
 	if r.changes.ExistingRows == "" { // With --existing-rows, the user has said whether to publish old rows.
 		r.ask(ctx, rules.History)
 	}
@@ -416,9 +422,9 @@ func (r *run) ask(ctx context.Context, chosen ...rules.Query) {
 }
 
 // hasEnded says whether the remaining steps are skipped. A check ends at an error, and that of a
-// waiting relay also at a blocking finding. It also ends if the table belongs to another preset or
-// has another mark, because further fixes would alter the table for the wrong settings, and if the
-// missing columns wait for retention.policy, because further fixes could not be printed.
+// waiting relay also at a blocking finding. It also ends if the table has another preset, mark or
+// retention, because further fixes would be for the wrong settings, and if the missing columns wait
+// for retention.policy, because further fixes could not be printed.
 func (r *run) hasEnded() bool {
 	if r.err != nil {
 		return true
@@ -428,7 +434,8 @@ func (r *run) hasEnded() bool {
 	}
 	return slices.ContainsFunc(r.findings, func(f Finding) bool {
 		hasOtherMark := f.Code == problem.MarkChanged && len(f.Statements) > 0
-		return f.Code == problem.PresetMismatch || hasOtherMark || (f.Code == problem.ColumnsMissing && f.AsksForRetention())
+		hasWrongSettings := f.Code == problem.PresetMismatch || f.Code == problem.RetentionMissing || hasOtherMark
+		return hasWrongSettings || (f.Code == problem.ColumnsMissing && f.AsksForRetention())
 	})
 }
 

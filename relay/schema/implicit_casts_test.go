@@ -81,7 +81,7 @@ var placeholders = strings.NewReplacer(
 	"<SELECT from VALUES lists>", "SELECT * FROM outbox", "<assignments>", "payload = payload",
 	"<column>", "attempts", "<id>", "id", "<topic>", "payload", "<existing key>", "id", "<wanted key>", "id",
 	"<condition>", "true", "<state>", "true", "<CHECK expression>", "true", "<existing predicate>", "true", "<wanted predicate>", "true",
-	"<oid>", "1", "<limit>", "1", "<sequence_position>", "1", "<status value>", "'1'", "<status type>", "text",
+	"<retention>", "-1", "<oid>", "1", "<limit>", "1", "<sequence_position>", "1", "<status value>", "'1'", "<status type>", "text",
 )
 
 var (

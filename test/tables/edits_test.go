@@ -25,6 +25,7 @@ func runEditHistories(t *testing.T, firstSeed uint64, count, steps int) {
 			h := &editHistory{user: newUser(t), random: rand.New(rand.NewPCG(seed, 0))}
 			start := takeovers[seed%uint64(len(takeovers))]
 			h.takeOver(start)
+			h.loseRetention()
 			for range steps {
 				h.step()
 			}
@@ -78,10 +79,6 @@ const (
 	deleteRowsLater = "retention: {policy: Delete, sentSeconds: 3600}"
 )
 
-func (m manifest) deletesAtOnce() bool {
-	return !m.inRows && (m.retention == "" || m.retention == deleteRows)
-}
-
 type takeover struct {
 	inRows        bool
 	sentAt, flags string
@@ -116,6 +113,26 @@ type editHistory struct {
 	// accepted is the latest manifest for which apply has succeeded.
 	current, accepted manifest
 	inserted          int
+	// keepsRows says that the latest retention that apply or a relay has accepted keeps published rows.
+	keepsRows bool
+}
+
+// mayDelete says whether the user has asked for published rows to be deleted at once.
+func (h *editHistory) mayDelete() bool {
+	return !h.current.inRows && (h.current.retention == deleteRows || (h.current.retention == "" && !h.keepsRows))
+}
+
+// noteRetention checks a command's verdict on the retention, and remembers an accepted answer.
+// Claims in rows store none.
+func (h *editHistory) noteRetention(said string, err error) {
+	isLost := !h.current.inRows && h.current.retention == "" && h.keepsRows
+	if !isLost {
+		require.NotContains(h.t, said, lacksRetention)
+	}
+	require.False(h.t, isLost && err == nil, "settings without a retention were accepted")
+	if err == nil && !h.current.inRows && h.current.retention != "" {
+		h.keepsRows = h.current.retention != deleteRows
+	}
 }
 
 func (h *editHistory) takeOver(start takeover) {
@@ -133,8 +150,7 @@ func (h *editHistory) takeOver(start takeover) {
 	if start.mistake != nil {
 		require.True(h.t, h.runSQLOfChangedMark(wasWrong))
 	}
-	h.run(apply + h.flags)
-	h.accepted = h.current
+	h.mustApply()
 	if h.flags == "" { // Otherwise the first relay would ask about the columns that new rows have set.
 		h.run(drain)
 	}
@@ -154,6 +170,15 @@ func (h *editHistory) write(m manifest) {
 }
 
 func (h *editHistory) oneOf(values ...string) string { return values[h.random.IntN(len(values))] }
+
+// loseRetention makes the edit that a short history would often miss.
+func (h *editHistory) loseRetention() {
+	m := h.accepted
+	m.retention = ""
+	h.write(m)
+	h.apply()
+	h.drain()
+}
 
 func (h *editHistory) step() {
 	h.edit()
@@ -195,6 +220,7 @@ func (h *editHistory) apply() (succeeds bool) {
 	before, command := database.Query[int](h.t, h.db, countObjects), h.oneOf(apply, provision)+h.flags
 	_, said, err := h.try(command)
 	h.t.Log(command, err)
+	h.noteRetention(said, err)
 	if err == nil {
 		h.accepted = h.current
 	} else if strings.Contains(said, "what marks a row as published") {
@@ -214,7 +240,16 @@ func (h *editHistory) confirm() {
 	if h.accepted.inRows && !h.current.inRows { // Claims by shard ask about unmapped columns the first time.
 		h.flags = publishRows
 	}
-	h.run(apply + h.flags)
+	if !h.current.inRows && h.current.retention == "" && h.keepsRows { // Apply names the line to write.
+		h.current.retention = keepRows
+		h.write(h.current)
+	}
+	h.mustApply()
+}
+
+func (h *editHistory) mustApply() {
+	_, said := h.run(apply + h.flags)
+	h.noteRetention(said, nil)
 	h.accepted = h.current
 }
 
@@ -243,13 +278,14 @@ func (h *editHistory) drain() {
 		return strings.Fields(database.Query[string](h.t, h.db, "SELECT COALESCE(string_agg(payload, ' '), '') FROM outbox"))
 	}
 	rowsBefore, sentBefore := rows(), h.sent()
-	_, _, err := h.try(drain)
+	_, said, err := h.try(drain)
+	h.noteRetention(said, err)
 	sent, left := h.sent(), rows()
 	sentNow := sent[len(sentBefore):]
 	h.t.Log("drain:", sentNow, err)
 	require.Len(h.t, slices.Compact(slices.Sorted(slices.Values(sent))), len(sent), "rows were sent again")
 	for _, row := range rowsBefore {
-		mayBeDeleted := h.current.deletesAtOnce() && slices.Contains(sentNow, row)
+		mayBeDeleted := h.mayDelete() && slices.Contains(sentNow, row)
 		require.True(h.t, mayBeDeleted || slices.Contains(left, row), "row %s was deleted", row)
 	}
 	// Relays that only warn of their mark leave no evidence of it, so I16 needs the warning heeded.
@@ -270,6 +306,9 @@ func (h *editHistory) sent() (payloads []string) {
 }
 
 func (h *editHistory) finish() {
+	if h.accepted.retention == "" && h.keepsRows { // A relay has stored a later answer.
+		h.accepted.retention = keepRows
+	}
 	h.write(h.accepted)
 	h.drain()
 	require.Len(h.t, h.sent(), h.inserted, "rows were never sent")

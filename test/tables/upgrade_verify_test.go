@@ -7,6 +7,7 @@ package tables
 import (
 	"fmt"
 	"path/filepath"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -57,4 +58,32 @@ func TestUpgradeAndRollbackWhereOldRowsShareANumber(t *testing.T) {
 	serve(previous)
 	require.Equal(t, versionsBefore, database.Query[string](t, u.db, versions), "old rows were written")
 	require.Equal(t, indexesBefore, database.Query[string](t, u.db, indexes), "indexes were built or dropped")
+}
+
+// The upgrade stores the retention without an apply, and the previous version leaves it alone.
+func TestUpgradeAndRollbackOfAFleetThatKeepsItsRows(t *testing.T) {
+	buildProgram(t)
+	program, err := relays.BuildCommit(t.Context(), t.TempDir(), releases.Previous)
+	require.NoError(t, err)
+	previous := `PATH="` + filepath.Dir(program) + `:$PATH"; `
+	u := newUser(t)
+	owner := "DATABASE_URL='" + u.url + "'; "
+	u.url = u.roleURL
+	u.configure(keepRows + "\n" + exactlyOnce)
+	u.run(previous + owner + apply + " --role " + u.role)
+	var events []string
+	for i, version := range []string{previous, "", previous, ""} {
+		u.configure(keepRows + "\n" + exactlyOnce)
+		u.publish(strconv.Itoa(i), version+drain)
+		if version == previous {
+			u.run(previous + owner + apply + " --role " + u.role)
+		}
+		events = append(events, strconv.Itoa(i))
+		require.Equal(t, events, u.records())
+		require.Equal(t, len(events), u.rowCount())
+		if i > 0 {
+			u.configure(exactlyOnce)
+			require.Contains(t, u.refused(drain), lacksRetention)
+		}
+	}
 }

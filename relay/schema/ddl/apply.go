@@ -179,7 +179,7 @@ func firstLine(statement string) string {
 }
 
 // RecordAdoption returns the statement that stores the outbox's adoption state, such as "served"
-// once a relay has accepted the table. facts/adoption.go lists the states.
+// once a relay has accepted the table, and its retention. facts/adoption.go lists the states.
 func RecordAdoption(f facts.Facts, state string) string {
 	return templates.Render("record_adoption", adoptionFragments(f, literal(state)))
 }
@@ -193,7 +193,7 @@ func RecordServed(ctx context.Context, db *facts.Session, f facts.Facts) error {
 		state = f.Adoption.State
 	}
 	isAlreadyRecorded := f.Adoption.State == state && f.Adoption.HasThisOID && !f.Adoption.HasOtherName
-	if isAlreadyRecorded {
+	if isAlreadyRecorded && !f.HasNewRetention() {
 		return nil
 	}
 	batch := postgres.AsynchronousBatch()
@@ -212,6 +212,7 @@ func adoptionFragments(f facts.Facts, state string) facts.Fragments {
 		"CrashTable": f.Layout.OwnSchemas.Table(f.Table, sqlstore.CrashTableName).SQL(),
 		"TableName":  literal(f.Table.SQL()),
 		"State":      state,
+		"Crashes":    -f.KeptFor(),
 	}
 }
 
@@ -224,7 +225,7 @@ var templates = postgres.ParseTemplates(sqlFiles)
 // only when they are sent.
 func Statements(f facts.Facts) []postgres.Statement {
 	values := adoptionFragments(f, "<state>")
-	values["Statement"], values["Milliseconds"] = "<statement>", "<milliseconds>"
+	values["Statement"], values["Milliseconds"], values["Crashes"] = "<statement>", "<milliseconds>", "<retention>"
 	return slices.DeleteFunc(templates.All(values), func(s postgres.Statement) bool {
 		return !f.Mapping.ByShard() && strings.HasPrefix(s.Name, "record_") // Only claims by shard record an adoption.
 	})

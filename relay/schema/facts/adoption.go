@@ -27,6 +27,7 @@ const (
 type Adoption struct {
 	State      string
 	HasBatches bool
+	KeptFor    KeptFor
 	// HasThisOID is false after the table was restored, and HasOtherName is true after it was
 	// renamed.
 	HasThisOID, HasOtherName bool

@@ -100,6 +100,8 @@ type Caller struct {
 	// IsWaiting is true for a relay that claims nothing until the check has passed. It needs only the
 	// first blocking finding.
 	IsWaiting bool
+	// HasStarted is true for a relay whose check has passed at least once.
+	HasStarted bool
 	// IsOwner is true for schema apply, which connects as the table's owner. The session's
 	// privileges then decide where relayfleet_* tables are created, and say nothing about the
 	// relays' role.

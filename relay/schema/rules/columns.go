@@ -59,7 +59,7 @@ func judgeMissing(ctx context.Context, db *facts.Session, f facts.Facts, found F
 
 // RetentionQuestion asks what relays should do with the rows of a table that is new to them.
 const RetentionQuestion = "the table's rows may be your application's history, so set retention.policy in the OutboxRelay, " +
-	"or in a settings file that you pass to this command and to every relay with --config: " + problem.RetentionChoices
+	"or in a settings file that you pass with --config: " + problem.RetentionChoices
 
 // askForRetention puts that question before the advice on missing columns. The status only shows it
 // once the mapping fits.

@@ -395,7 +395,7 @@ func afterPublishing(f facts.Facts) string {
 	case f.NeedsRetentionPolicy:
 		return "keep or delete them, as you set in retention.policy"
 	case f.Use.Retention == nil:
-		return "keep them, provided that every relay's settings have retention.policy Keep"
+		return "keep them"
 	case f.DeletesAtOnce():
 		return "delete them"
 	}

@@ -255,6 +255,24 @@ func Cascades(f facts.Facts) []Finding {
 	}}
 }
 
+// MissingRetention blocks settings without a retention if the table keeps its published rows. It
+// spares a relay that has started, which must go on until a rollout to Keep has replaced it.
+func MissingRetention(f facts.Facts) []Finding {
+	kept := f.Adoption.KeptFor
+	if !f.LacksRetention() || kept == facts.NotKept || f.Caller.HasStarted {
+		return nil
+	}
+	var details []string
+	if kept != facts.KeptForever {
+		details = []string{problem.SentSecondsDetail(int(kept))}
+	}
+	return []Finding{{
+		Code: problem.RetentionMissing, Severity: Blocking, Details: details,
+		Message: "the table keeps its published rows, but these settings have no retention.policy, so relays would delete them",
+		Advice:  "in the OutboxRelay, or in a settings file that you pass with --config, " + problem.RetentionAdvice(details),
+	}}
+}
+
 // KeptRows warns of triggers, rules and policies that can prevent the deletion of published rows.
 func KeptRows(f facts.Facts) []Finding {
 	causes := slices.Clone(f.Related.DeleteObstacles)

@@ -1,0 +1,36 @@
+package facts
+
+import "time"
+
+// KeptFor is how long a table keeps a published row, in seconds. The adoption record stores it, so
+// that settings which have lost their retention cannot delete such rows by default.
+type KeptFor int
+
+// These values are no durations. They cannot be mistaken for one, because sentSeconds is at least 60.
+const (
+	// NotKept also stands for a table whose user has never been asked.
+	NotKept     KeptFor = 0
+	KeptForever KeptFor = 1
+)
+
+// LacksRetention says whether the settings have neither a policy nor sentSeconds, so that relays
+// delete rows at once without having been told to.
+func (o Outbox) LacksRetention() bool { return o.Use.DeletesByDefault && o.DeletesAtOnce() }
+
+// KeptFor returns what the adoption record should say about retention. Settings that do not mention
+// it leave the record as it is.
+func (f Facts) KeptFor() KeptFor {
+	switch {
+	case f.LacksRetention():
+		return f.Adoption.KeptFor
+	case f.Use.Retention == nil:
+		return KeptForever
+	}
+	return KeptFor(f.Use.Retention.Window / time.Second)
+}
+
+// HasNewRetention says whether the settings have another retention than the adoption record. It is
+// false for a relay that has started, so that a rollout ends with the record of the new relays.
+func (f Facts) HasNewRetention() bool {
+	return !f.Caller.HasStarted && f.KeptFor() != f.Adoption.KeptFor
+}
