@@ -41,6 +41,9 @@ func (r *Relay) keepTable(ctx context.Context) error {
 			r.ownership.End(ctx)
 		}
 	}
+	if err == nil {
+		r.recordRetention(ctx)
+	}
 	if err == nil || postgres.Classify(err).Code == problem.TableOwnedBy {
 		r.lookForOtherFleet(ctx, err == nil)
 	} else {
@@ -65,6 +68,14 @@ func (r *Relay) confirmDestination(ctx context.Context) error {
 		return err
 	}
 	return nil
+}
+
+// recordRetention stores the fleet's retention once. It treats errors and time as
+// confirmDestination does.
+func (r *Relay) recordRetention(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, r.ownership.KeepEvery())
+	defer cancel()
+	_ = r.checker.RecordRetention(ctx)
 }
 
 // recordDestination updates relayfleet_destination at once, instead of at the next ownership check

@@ -42,6 +42,8 @@ type Checker struct {
 	isServed atomic.Bool
 	// hasStarted says that Check has passed.
 	hasStarted atomic.Bool
+	// newRetention is the statement that RecordRetention has yet to run, or nil.
+	newRetention atomic.Pointer[string]
 	// mayPurge is the verdict of a relay's latest check on deleting marked rows.
 	mayPurge atomic.Bool
 	// latestOwnTables are the relayfleet_* tables that the latest check has found, or nil.
@@ -59,7 +61,7 @@ func New(db *postgres.DB, table outbox.Table, m outbox.Mapping, use Use) *Checke
 
 // Check decides whether a relay may start to claim. It returns the first blocking finding, or a
 // database error, as a *problem.Problem. With claims by shard, a successful check also records in
-// the database that relays now use the table, and the first one records their retention.
+// the database that relays now use the table.
 func (c *Checker) Check(ctx context.Context) error {
 	needsAll := c.monitorBlocks.Load()
 	found, err := c.run(ctx, facts.Caller{IsRelay: true, IsWaiting: true, HasStarted: c.hasStarted.Load()}, func(ctx context.Context, r *run) {
@@ -69,6 +71,9 @@ func (c *Checker) Check(ctx context.Context) error {
 		}
 		if c.outbox.Mapping.ByShard() && !r.hasEnded() {
 			r.err = ddl.RecordServed(ctx, r.db, r.facts)
+			if r.facts.HasNewRetention() {
+				c.newRetention.Store(new(ddl.RecordAdoption(r.facts, facts.AdoptionServed)))
+			}
 		}
 	})
 	if err == nil {
@@ -82,6 +87,20 @@ func (c *Checker) Check(ctx context.Context) error {
 	}
 	c.hasStarted.Store(true)
 	return nil
+}
+
+// RecordRetention stores the relay's retention if Check has found another one, and otherwise sends
+// nothing. Call it while the relay owns the table, so that a refused fleet changes no answer.
+func (c *Checker) RecordRetention(ctx context.Context) error {
+	statement := c.newRetention.Load()
+	if statement == nil {
+		return nil
+	}
+	_, err := c.run(ctx, facts.Caller{}, func(ctx context.Context, r *run) { r.err = ddl.Record(ctx, r.db, *statement) })
+	if err == nil {
+		c.newRetention.CompareAndSwap(statement, nil)
+	}
+	return err
 }
 
 // Monitor runs all rules for a running relay. If it finds a blocking problem, Check also fails

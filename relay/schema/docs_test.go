@@ -43,7 +43,7 @@ func printed(t *testing.T, preset, name string) string {
 	if preset == "Queue" {
 		return text
 	}
-	// The page shows the trigger, the own tables and the blocks for web roles once, so the others must print the same.
+	// The page shows the shared parts once, so the others must print the same.
 	audit := regexp.MustCompile(`(?s)-- The audit table of replays.*?\n\);\n`)
 	text = regexp.MustCompile(`(?s)DO \$.*?\$;\n`).ReplaceAllString(text, "")
 	text = regexp.MustCompile(`(?s)-- Wakes a relay.*?EXECUTE FUNCTION .*?;\n`).ReplaceAllString(text, "")

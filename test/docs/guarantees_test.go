@@ -16,7 +16,7 @@ import (
 func TestEveryPromiseNamesItsTests(t *testing.T) {
 	tests, page := testFiles(t), text(t, "docs/contributing/invariants.md")
 	var numbers []string
-	for i := range 17 {
+	for i := range 18 {
 		numbers = append(numbers, fmt.Sprint("I", i+1))
 	}
 	require.Equal(t, numbers, captures(`(?m)^## (I\d+)\. `, page))

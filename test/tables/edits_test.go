@@ -113,7 +113,8 @@ type editHistory struct {
 	// accepted is the latest manifest for which apply has succeeded.
 	current, accepted manifest
 	inserted          int
-	// keepsRows says that the latest retention that apply or a relay has accepted keeps published rows.
+	// keepsRows says that the latest retention that apply or a relay has accepted keeps published
+	// rows.
 	keepsRows bool
 }
 

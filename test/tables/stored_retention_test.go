@@ -23,7 +23,7 @@ func TestTableStoresItsRetention(t *testing.T) {
 	tests := map[string]func(*user){
 		"written Delete": testWrittenDeleteEndsTheRefusal, "rollouts": testRolloutsBetweenRetentions, "two outboxes": testRetentionOfTwoOutboxes,
 		"new table": testRetentionGoesWithItsTable, "skipped rows": testSkippedRowsKeepNoRetention, "no policy": testSentSecondsIsAnAnswer,
-		"restored with another's oid": testRestoredRetention,
+		"restored with another's oid": testRestoredRetention, "refused fleet": testRefusedFleetStoresNoRetention,
 	}
 	for name, command := range map[string]string{"apply": apply, "the Job": provision, "a relay": drain} {
 		for _, line := range []string{keepRows, deleteRowsLater} {
@@ -121,6 +121,23 @@ func testRolloutsBetweenRetentions(u *user) {
 
 	u.configure(deleteRows)
 	u.whileRelayRuns(setRetention + "'" + keepRows + "' >>relay.yaml; " + drain)
+	u.configure("")
+	require.Contains(u.t, u.refused(drain), lacksRetention)
+}
+
+func testRefusedFleetStoresNoRetention(u *user) {
+	const copied = "fleet: {name: copy}\n"
+	startCopy := func(retention string) {
+		u.configure(copied + retention)
+		require.Contains(u.t, u.refused(drain+" --topic outbox.event.order"), "protected for another destination")
+	}
+	u.requireDeletesByDefault()
+	startCopy(keepRows)
+	u.requireDeletesByDefault()
+
+	u.configure(keepRows)
+	u.run(drain)
+	startCopy(deleteRows)
 	u.configure("")
 	require.Contains(u.t, u.refused(drain), lacksRetention)
 }

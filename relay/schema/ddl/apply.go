@@ -181,25 +181,34 @@ func firstLine(statement string) string {
 // RecordAdoption returns the statement that stores the outbox's adoption state, such as "served"
 // once a relay has accepted the table, and its retention. facts/adoption.go lists the states.
 func RecordAdoption(f facts.Facts, state string) string {
-	return templates.Render("record_adoption", adoptionFragments(f, literal(state)))
+	return templates.Render("record_adoption", adoptionFragments(f, literal(state), f.KeptFor()))
 }
 
 // RecordServed records that a relay has accepted the table, so that after a restart a backlog is
 // not mistaken for a previous publisher's rows. It also updates the table's OID and name in the
-// record, which is found by OID after a rename and by name after a restore.
+// record, which is found by OID after a rename and by name after a restore. The stored retention
+// stays, because the relay may yet be refused the table.
 func RecordServed(ctx context.Context, db *facts.Session, f facts.Facts) error {
+	if f.Adoption.IsCurrent() {
+		return nil
+	}
 	state := facts.AdoptionServed
 	if f.Adoption.IsChosen() {
 		state = f.Adoption.State
 	}
-	isAlreadyRecorded := f.Adoption.State == state && f.Adoption.HasThisOID && !f.Adoption.HasOtherName
-	if isAlreadyRecorded && !f.HasNewRetention() {
-		return nil
-	}
-	batch := postgres.AsynchronousBatch()
-	batch.Queue(RecordAdoption(f, state))
+	values := adoptionFragments(f, literal(state), f.Adoption.KeptFor)
+	statements := []string{templates.Render("record_adoption", values)}
 	if f.Adoption.HasOtherName {
-		batch.Queue(templates.Render("record_new_name", adoptionFragments(f, literal(state))))
+		statements = append(statements, templates.Render("record_new_name", values))
+	}
+	return Record(ctx, db, statements...)
+}
+
+// Record runs a relay's statements on the adoption record, without waiting for a standby.
+func Record(ctx context.Context, db *facts.Session, statements ...string) error {
+	batch := postgres.AsynchronousBatch()
+	for _, statement := range statements {
+		batch.Queue(statement)
 	}
 	if err := db.Flush(ctx, batch); !facts.IsExpressionError(err) { // Relays still work if the crash table refuses the record.
 		return err
@@ -207,12 +216,12 @@ func RecordServed(ctx context.Context, db *facts.Session, f facts.Facts) error {
 	return nil
 }
 
-func adoptionFragments(f facts.Facts, state string) facts.Fragments {
+func adoptionFragments(f facts.Facts, state string, kept facts.KeptFor) facts.Fragments {
 	return facts.Fragments{
 		"CrashTable": f.Layout.OwnSchemas.Table(f.Table, sqlstore.CrashTableName).SQL(),
 		"TableName":  literal(f.Table.SQL()),
 		"State":      state,
-		"Crashes":    -f.KeptFor(),
+		"Crashes":    -kept,
 	}
 }
 
@@ -224,7 +233,7 @@ var templates = postgres.ParseTemplates(sqlFiles)
 // Statements returns the statements in sql/ for a table, with <placeholders> for the parts known
 // only when they are sent.
 func Statements(f facts.Facts) []postgres.Statement {
-	values := adoptionFragments(f, "<state>")
+	values := adoptionFragments(f, "<state>", facts.NotKept)
 	values["Statement"], values["Milliseconds"], values["Crashes"] = "<statement>", "<milliseconds>", "<retention>"
 	return slices.DeleteFunc(templates.All(values), func(s postgres.Statement) bool {
 		return !f.Mapping.ByShard() && strings.HasPrefix(s.Name, "record_") // Only claims by shard record an adoption.

@@ -36,6 +36,11 @@ type Adoption struct {
 // IsChosen says whether the user has decided about the existing rows.
 func (a Adoption) IsChosen() bool { return a.State == PublishRows || a.State == SkipRows }
 
+// IsCurrent says whether a relay that accepts the table has no state, OID or name to record.
+func (a Adoption) IsCurrent() bool {
+	return (a.State == AdoptionServed || a.IsChosen()) && a.HasThisOID && !a.HasOtherName
+}
+
 // IsServed says whether relays have served the table by shard.
 func (f Facts) IsServed() bool {
 	if f.Adoption.State == AdoptionServed || f.Adoption.HasBatches {

@@ -6,7 +6,7 @@ import "time"
 // that settings which have lost their retention cannot delete such rows by default.
 type KeptFor int
 
-// These values are no durations. They cannot be mistaken for one, because sentSeconds is at least 60.
+// These values cannot be mistaken for a duration, because sentSeconds is at least 60.
 const (
 	// NotKept also stands for a table whose user has never been asked.
 	NotKept     KeptFor = 0
@@ -29,8 +29,10 @@ func (f Facts) KeptFor() KeptFor {
 	return KeptFor(f.Use.Retention.Window / time.Second)
 }
 
-// HasNewRetention says whether the settings have another retention than the adoption record. It is
-// false for a relay that has started, so that a rollout ends with the record of the new relays.
+// HasNewRetention says whether the settings' retention should replace that of the adoption record.
+// A relay that has started leaves a current record alone, so that a rollout ends with the answer of
+// the new relays.
 func (f Facts) HasNewRetention() bool {
-	return !f.Caller.HasStarted && f.KeptFor() != f.Adoption.KeptFor
+	mayReplace := !f.Caller.HasStarted || !f.Adoption.IsCurrent()
+	return mayReplace && f.KeptFor() != f.Adoption.KeptFor
 }

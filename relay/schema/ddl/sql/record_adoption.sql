@@ -1,7 +1,7 @@
 -- With claims by shard: records that relays may publish the rows that the table holds, and how long
--- it keeps them afterwards. crashes is 0 if it does not, -1 for retention.policy Keep, and otherwise
--- minus sentSeconds. No relay takes a negative number for a crash. An empty state changes none.
--- jsonb_populate_record leaves out outbox_name if the crash table lacks that column.
+-- it keeps them afterwards. crashes is 0 if it does not, -1 for retention.policy Keep, and
+-- otherwise minus sentSeconds. No relay takes a negative number for a crash. An empty state changes
+-- none. jsonb_populate_record leaves out outbox_name if the crash table lacks that column.
 /* relayfleet:record_adoption */
 INSERT INTO {{.CrashTable}} AS c
 SELECT * FROM jsonb_populate_record(NULL::{{.CrashTable}}, jsonb_build_object(
