@@ -150,11 +150,13 @@ func TestStatusValues(t *testing.T) {
 }
 
 func TestCodesAreAskedAboutEvenIfAMarkExplainsThem(t *testing.T) {
-	s, err := Guess(table("id int!, payload text, status int!=0, sent_at time", "1|x|7|5"), "orders")
-	require.NoError(t, err)
-	require.Len(t, s.Open(), 1)
-	assert.Contains(t, s.Open()[0].Why, `The best guess for ready is "0"`)
-	assert.Equal(t, `{ready: "", inProgress: "", sent: "7", failed: ""}`, s.Open()[0].Value)
+	for _, status := range []string{"status int!=0", "status text!='0'::text"} {
+		s, err := Guess(table("id int!, payload text, "+status+", sent_at time", "1|x|7|5"), "orders")
+		require.NoError(t, err)
+		require.Len(t, s.Open(), 1, status)
+		assert.Contains(t, s.Open()[0].Why, `The best guess for ready is "0"`)
+		assert.Equal(t, `{ready: "", inProgress: "", sent: "7", failed: ""}`, s.Open()[0].Value)
+	}
 }
 
 func TestSecondFailureStatusIsAskedAbout(t *testing.T) {

@@ -28,9 +28,9 @@ func (g *guesser) findPreset(s state) settings.Preset {
 // consumerCodes are the statuses of preset StatusCodes that a consumer gives to published rows.
 var consumerCodes = []string{"4", "5"}
 
-// hasStatusCodes reports whether the table has the numbers of preset StatusCodes, and the columns by
-// which its poller selects rows. Such a table often has no lease. What the numbers mean is still a
-// question for the user.
+// hasStatusCodes reports whether the table has the numbers of preset StatusCodes, and the columns
+// by which its poller selects rows. Such a table often has no lease. What the numbers mean is still
+// a question for the user.
 func (g *guesser) hasStatusCodes(status *Column) bool {
 	m := settings.PresetStatusCodes.Mapping()
 	hasNames := status.Name == m.Status && all([]string{m.ID, m.Priority, m.NextAttemptAt}, g.table.hasColumn)

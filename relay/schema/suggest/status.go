@@ -248,7 +248,7 @@ func (e statusEvidence) doubt(s statuses) string {
 	case e.column.startsNull() && !slices.Contains(knownValues(e.column), s.ready):
 		return "A new row may have NULL here, and relays never publish those. " +
 			"Unless the application writes a value, give the column a default first."
-	case e.column.isInteger() && !isFlag:
+	case !isFlag && (e.column.isInteger() || digit.match(s.sent)):
 		return "Only your application knows what these codes mean."
 	}
 	return ""
