@@ -12,6 +12,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/replay"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -140,12 +141,25 @@ func replayNow(c *cobra.Command, s settings.Settings, r settings.Replay) error {
 	stop := printProgress(c.ErrOrStderr(), run)
 	err = run.Once(c.Context())
 	stop()
-	p, out := run.Progress(), c.OutOrStdout()
 	switch {
 	case err != nil && c.Context().Err() != nil:
 		return errInterrupted
 	case err != nil:
 		return withMissingTable(err, s.Table)
+	}
+	p := run.Progress()
+	printRepair(c.OutOrStdout(), r, p)
+	switch {
+	case r.Execute && *p.Selected == 0:
+		fmt.Fprintf(c.ErrOrStderr(), "Warning: %s.\n", report.NoEventsWarning)
+	case !r.Execute && *p.Selected >= r.Selection.EffectiveLimit():
+		fmt.Fprintln(c.OutOrStdout(), report.LimitReached)
+	}
+	return nil
+}
+
+func printRepair(out io.Writer, r settings.Replay, p report.Replay) {
+	switch {
 	case r.MarkFailed && !r.Execute:
 		fmt.Fprintf(out, "%s would be marked as FAILED%s\nNothing is done without --execute.\n",
 			counted(*p.Selected-*p.Replayed, "waiting event", "waiting events"), examples(p.Sample))
@@ -171,7 +185,6 @@ func replayNow(c *cobra.Command, s settings.Settings, r settings.Replay) error {
 			counted(*p.Replayed, "replayed event", "replayed events"),
 			counted(*p.FailedAgain, "has", "have"), counted(*p.Pending, "is", "are"))
 	}
-	return nil
 }
 
 func examples(ids []string) string {

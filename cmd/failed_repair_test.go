@@ -46,4 +46,11 @@ func TestRepairsByTopicAndTimeFromATerminal(t *testing.T) {
 	// Row 4 names no topic, so it has the fleet's.
 	lastHour := "replay --republish --for-topic orders --since " + time.Now().Add(-time.Hour).Format(time.RFC3339)
 	require.Equal(t, "2 events would be published again, beginning with 8, 4.\nNothing is done without --execute.\n", output(lastHour))
+
+	require.Contains(t, output(lastHour+" --limit 1"), "The count has reached --limit")
+	for _, command := range []string{"replay", "discard", "mark"} {
+		const nothing = " --for-topic unknown"
+		require.NotContains(t, output(command+nothing), "Warning")
+		require.Contains(t, output(command+nothing+" --execute"), "Warning: no event matches the selection")
+	}
 }

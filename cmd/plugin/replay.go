@@ -16,6 +16,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // replayRun holds the flags and state of one replay, discard or mark command.
@@ -250,6 +251,9 @@ func (r *replayRun) seekApproval(ctx context.Context, counted fleet.ReplaySummar
 	if counted.Selected != nil && *counted.Selected == 0 {
 		state, _ := r.selects()
 		fmt.Fprintf(r.out, "No %s event matches.\n", state)
+		if r.execute {
+			fmt.Fprintf(r.notes, "Warning: %s.\n", report.NoEventsWarning)
+		}
 		return false
 	}
 	fmt.Fprintf(r.out, "Selected: %s\n", countFigure(counted.Selected, nil))
@@ -257,7 +261,7 @@ func (r *replayRun) seekApproval(ctx context.Context, counted fleet.ReplaySummar
 		fmt.Fprintf(r.out, "First ids: %s\n", printable(strings.Join(counted.Sample, ", ")))
 	}
 	if counted.Selected != nil && *counted.Selected == r.Selection.Limit {
-		fmt.Fprintln(r.out, "The count has reached --limit, so more events may match.")
+		fmt.Fprintln(r.out, report.LimitReached)
 	}
 	_, canAsk := terminalOf(r.in)
 	switch {

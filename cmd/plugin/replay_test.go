@@ -146,6 +146,7 @@ func TestUnusedDryRunIsDeleted(t *testing.T) {
 	o.count(0)
 	require.NoError(t, c.wait())
 	assert.Contains(t, c.text(), "No FAILED event matches.")
+	assert.Contains(t, c.text(), "Warning: no event matches the selection")
 	require.Empty(t, o.replays())
 
 	c = startLive(t, nil, o.args("--execute")...)

@@ -632,6 +632,11 @@ var ReplayReasons = append([]Reason{
 		"The replay, discard or mark is complete, but `status.skipped` of the selected rows had changed since they were counted.",
 		"Check in the [audit trail](../operations/failed-events.md#audit-trail) whether someone else has replayed or discarded them.",
 	},
+	{
+		ReasonNoEvents, "True",
+		"The replay, discard or mark has ended without changing a row, because no event matches its selection.",
+		"If events are still FAILED, create a new OutboxReplay with [another selection](../operations/failed-events.md#select-events-by-cause).",
+	},
 	{ReasonDiscarded, "True", "The discard is complete.", ""},
 	{
 		ReasonMarkedFailed, "True",

@@ -87,6 +87,7 @@ var (
 	ReasonEventsChanged     = declare("EventsChanged")
 	ReasonFailedAgain       = declare("FailedAgain")
 	ReasonMarkedFailed      = declare("MarkedFailed")
+	ReasonNoEvents          = declare("NoEvents")
 	ReasonRelayMissing      = declare("RelayMissing")
 	ReasonReplayFailed      = declare("ReplayFailed")
 	ReasonReplayed          = declare("Replayed")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -104,10 +105,14 @@ func successSummary(spec v1beta1.OutboxReplaySpec) summary {
 	}
 }
 
-// resultSummary describes a Job that has succeeded. Events that were skipped or have failed again
-// decide the reason and come first in the message. Ready stays True, so that a sync can end.
+// resultSummary describes a Job that has succeeded. An empty selection, and events that were
+// skipped or have failed again, decide the reason and come first in the message. Ready stays True,
+// so that a sync can end.
 func (s *replayScope) resultSummary(status *v1beta1.OutboxReplayStatus) summary {
 	v := successSummary(s.replay.Spec)
+	if s.replay.Spec.Execute && ptr.Equal(status.Selected, new(int64(0))) {
+		v.reason, v.message = conditions.ReasonNoEvents, report.NoEventsWarning
+	}
 	warn := func(reason, text string) {
 		v.message = text + "; " + v.message
 		if v.phase == phaseComplete {
@@ -299,6 +304,9 @@ func changedReady(before, after v1beta1.OutboxReplayStatus) *metav1.Condition {
 	return now
 }
 
+// warningReasons are those of a replay that has ended without doing all that it was meant to.
+var warningReasons = []string{conditions.ReasonFailedAgain, conditions.ReasonEventsChanged, conditions.ReasonNoEvents}
+
 // recordEvents records an event when a replay starts, ends or becomes Stalled.
 func (r *reconciler) recordEvents(replay *v1beta1.OutboxReplay, before, after v1beta1.OutboxReplayStatus) {
 	now := changedReady(before, after)
@@ -307,7 +315,7 @@ func (r *reconciler) recordEvents(replay *v1beta1.OutboxReplay, before, after v1
 	}
 	hasJustStarted := before.StartedAt == nil && after.StartedAt != nil
 	hasCompleted := now.Status == metav1.ConditionTrue
-	needsAttention := now.Reason == conditions.ReasonFailedAgain || now.Reason == conditions.ReasonEventsChanged
+	needsAttention := slices.Contains(warningReasons, now.Reason)
 	switch {
 	case needsAttention || meta.IsStatusConditionTrue(after.Conditions, v1beta1.ConditionStalled):
 		r.events.Eventf(replay, nil, corev1.EventTypeWarning, now.Reason, "Replay", "%s", now.Message)

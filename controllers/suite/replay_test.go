@@ -158,6 +158,26 @@ func TestReplayCountsRowsThatChangedAfterItsDryRun(t *testing.T) {
 	}
 }
 
+// A finished replay that Git applies to a new cluster may find nothing either, and must not hold up
+// the sync.
+func TestExecutionThatSelectsNothingWarnsAndIsReady(t *testing.T) {
+	t.Parallel()
+	for name, discard := range map[string]bool{"replay": false, "discard": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newReplayFixture(t, executed, func(r *v1beta1.OutboxReplay) { r.Spec.Discard = discard })
+			f.create(f.outbox())
+			f.startOperator()
+			job, none := f.job("again-replay", ""), new(int64(0))
+			f.completeJob(job, f.startJob(job, report.Replay{}), report.Replay{Selected: none, Replayed: none, Skipped: none, Done: true})
+			r := f.requireWarning(conditions.ReasonNoEvents, "^no event matches the selection, so nothing was changed")
+			require.True(t, meta.IsStatusConditionTrue(r.Status.Conditions, v1beta1.ConditionReady))
+			require.True(t, meta.IsStatusConditionTrue(r.Status.Conditions, v1beta1.ConditionComplete))
+			require.Len(t, r.Status.Conditions, 2, "it is neither Stalled nor Reconciling")
+		})
+	}
+}
+
 func TestRepublishOfUnnumberedRowsLeadsToTheLog(t *testing.T) {
 	t.Parallel()
 	f := newReplayFixture(t, executed, func(r *v1beta1.OutboxReplay) { r.Spec.Republish = true })

@@ -66,3 +66,12 @@ func DecodeReplay(message string) (Replay, error) {
 	}
 	return r, nil
 }
+
+// The status of an OutboxReplay, the plugin and the program describe a selection in the same words.
+const (
+	// NoEventsWarning is for an execution that has selected nothing.
+	NoEventsWarning = "no event matches the selection, so nothing was changed: " +
+		"check its times, and take an error pattern from docs/operations/failed-events.md#select-events-by-cause"
+	// LimitReached is for a dry run that has counted as many events as its limit allows.
+	LimitReached = "The count has reached --limit, so more events may match."
+)
