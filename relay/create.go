@@ -45,6 +45,8 @@ func (r *Relay) Create(ctx context.Context) error {
 		return errors.New("--create needs a session, which database.pooling Transaction lacks: " +
 			"run `relayfleet schema apply` with a direct URL")
 	}
+	stopAudit := job.Start(ctx, func(ctx context.Context) { r.auditor.Run(ctx, nil, r.observe) })
+	defer stopAudit()
 	var limits destination.Limits
 	err := r.retryOutages(ctx, pipeline.Database, func(ctx context.Context) (err error) {
 		limits, err = r.destination.CreationLimits(ctx)

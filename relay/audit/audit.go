@@ -66,7 +66,9 @@ func New(lease time.Duration, log *slog.Logger) *Auditor {
 // Observe records the pipeline's notices that may later explain why publishing has stopped.
 func (a *Auditor) Observe(notice pipeline.Notice) { a.causes.observe(notice) }
 
-// Run probes until ctx ends, and sends pipeline.Audited whenever the verdict changes.
+// Run probes until ctx ends, and sends pipeline.Audited whenever the verdict changes. A relay
+// that is still preparing its table passes no probe, and is judged by its outages alone. It may
+// call Run again once that call has returned.
 func (a *Auditor) Run(ctx context.Context, probe event.Probe, notify pipeline.Observer) {
 	a.seenAt = time.Now()
 	for wait := job.Jittered(firstProbeAfter); job.SleepExactly(ctx, wait) == nil; wait = probeEvery {
@@ -87,7 +89,7 @@ func (a *Auditor) Run(ctx context.Context, probe event.Probe, notify pipeline.Ob
 // look probes the table and records what it finds. It skips the probe while the database's circuit
 // breaker is tripped, because the breaker's own health checks watch the database then.
 func (a *Auditor) look(ctx context.Context, probe event.Probe) error {
-	if a.causes.current(pipeline.Database) != problem.OK {
+	if probe == nil || a.causes.current(pipeline.Database) != problem.OK {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
@@ -128,8 +130,9 @@ func (a *Auditor) symptom() problem.Code {
 		handover = a.lease
 	}
 	isBlind := time.Since(a.seenAt) >= patience
+	awaitsBroker := a.firstSeenAt.IsZero() && a.causes.hasFailedLately(pipeline.Broker)
 	switch {
-	case isBlind && a.causes.hasFailedLately(pipeline.Database):
+	case isBlind && (awaitsBroker || a.causes.hasFailedLately(pipeline.Database)):
 		return problem.TableUnusable
 	case isBlind || a.firstSeenAt.IsZero():
 		return problem.Unchecked

@@ -223,3 +223,25 @@ func TestBlockedEventsAreAStopOnlyWithTableOrder(t *testing.T) {
 	require.Equal(t, []report.Publishing{ok, blocked, ok, blocked, ok},
 		verdicts(t, time.Hour, look, func(a *audit.Auditor) { a.OrdersTable = true }))
 }
+
+func TestOutageIsReportedWhileTheTableIsPrepared(t *testing.T) {
+	for _, dependency := range []pipeline.Dependency{pipeline.Database, pipeline.Broker} {
+		synctest.Test(t, func(t *testing.T) {
+			a := audit.New(lease, slog.New(slog.DiscardHandler))
+			run := func(period time.Duration, probe event.Probe) (all []report.Publishing) {
+				ctx, cancel := context.WithTimeout(t.Context(), period)
+				defer cancel()
+				a.Run(ctx, probe, func(notice pipeline.Notice) { all = append(all, notice.(pipeline.Audited).Publishing) })
+				return all
+			}
+			require.Empty(t, run(time.Hour, nil), "a long index build is no outage")
+			a.Observe(tripped(dependency, problem.Unreachable))
+			stopped := report.Publishing{Code: problem.TableUnusable, Cause: problem.Unreachable, Dependency: string(dependency)}
+			require.Equal(t, []report.Publishing{stopped}, run(40*time.Second, nil))
+
+			a.Observe(pipeline.BreakerReset{Dependency: pipeline.Database})
+			a.Observe(pipeline.BreakerReset{Dependency: pipeline.Broker})
+			require.Equal(t, []report.Publishing{ok}, run(time.Hour, func(context.Context) (event.QueueSnapshot, error) { return heads() }))
+		})
+	}
+}

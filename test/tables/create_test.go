@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,7 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // presetRows has what an application inserts into each preset's table, apart from the payload.
@@ -59,4 +63,23 @@ func (s topicSource) requireTwoStarts(u *user, preset string) {
 	records := u.records()
 	require.Len(u.t, records, 1)
 	require.Equal(u.t, "7", strings.Fields(records[0])[0])
+}
+
+func TestCreateReportsTheOutageThatItWaitsFor(t *testing.T) {
+	buildProgram(t)
+	for dependency, variable := range map[string]string{"broker": "BROKERS=", "database": "DATABASE_URL=postgres://relay@"} {
+		t.Run(dependency, func(t *testing.T) {
+			t.Parallel()
+			u := newUser(t)
+			said, _ := u.run(variable+testnet.UnusedAddress(t)+`
+				relayfleet relay --database-url "$DATABASE_URL" --brokers "$BROKERS" --topic orders --create --listen "$1" --metrics-listen "$2" &
+				trap "kill $!; wait" EXIT
+				until curl -s --noproxy '*' "http://$2/metrics" | grep -qx 'relayfleet_publishing 0'; do kill -0 $!; sleep 1; done
+				curl -s --noproxy '*' "http://$1/v1/report"`, testnet.UnusedAddress(t), testnet.UnusedAddress(t))
+			var current report.Report
+			require.NoError(t, json.Unmarshal([]byte(said), &current))
+			require.Equal(t, problem.TableUnusable, current.Publishing.Code)
+			require.Equal(t, dependency, current.Publishing.Dependency)
+		})
+	}
 }
