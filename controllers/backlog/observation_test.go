@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -45,4 +46,13 @@ func TestStaleSampleIsDropped(t *testing.T) {
 	require.Len(t, old.Responses, 1)
 	_, known = old.Newest()
 	require.False(t, known)
+}
+
+func TestCausesOfFailuresComeFromAllRelays(t *testing.T) {
+	t.Parallel()
+	with := func(causes ...string) Response {
+		return Response{Report: report.Report{Backlog: &report.Backlog{FailureCauses: causes}}}
+	}
+	o := Observation{Responses: []Response{with(problem.FailedPoison), {}, with(problem.FailedTooLarge), with()}}
+	require.Equal(t, []string{problem.FailedTooLarge, problem.FailedPoison}, o.FailureCauses())
 }

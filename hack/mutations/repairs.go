@@ -48,4 +48,9 @@ var repairMutations = []mutation{
 		overlay.Change{File: "relay/settings/replay.go", Old: `since,omitzero`, New: `since`},
 		test{"relay/settings", "TestEachKindOfReplayKeepsItsDigest"},
 	},
+	{
+		"repair: a replay that ignores a relay that is still stopping",
+		overlay.Change{File: "controllers/outboxreplay/rollout.go", Old: `return pod.DeletionTimestamp != nil }`, New: `return false }`},
+		test{"controllers/outboxreplay", "TestReplayWaitsForAStoppingRelayUntilItsGracePeriodEnds"},
+	},
 }

@@ -73,4 +73,9 @@ var settleMutations = []mutation{
 		overlay.Change{File: "relay/pipeline/mode_rows.go", Old: ` && e.Reclaimed`},
 		test{"relay/pipeline", "TestUnsettledEventsAreSentAgainOnlyWhereOrderOrAReplayNeedsIt"},
 	},
+	{
+		"a locked row that makes all writes of a settle smaller",
+		overlay.Change{File: pipeline + "/settle.go", Old: `if cause.Overload ||`, New: `if true ||`},
+		test{pipeline, "TestLockedRowLeavesTheOtherPartsOfASettleWhole"},
+	},
 }

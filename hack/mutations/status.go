@@ -19,4 +19,9 @@ var statusMutations = []mutation{
 		overlay.Change{File: "controllers/outboxrelay/status_backlog.go", Old: `o.Ready == 0`, New: `false`},
 		test{"controllers/outboxrelay", "TestNetworkIsBlamedOnlyIfARelayIsReady"},
 	},
+	{
+		"causes of FAILED events that come from one relay only",
+		overlay.Change{File: "controllers/backlog/observation.go", Old: `append(causes, b.FailureCauses...)`, New: `b.FailureCauses`},
+		test{"controllers/backlog", "TestCausesOfFailuresComeFromAllRelays"},
+	},
 }

@@ -83,6 +83,24 @@ func TestLockedRowBlocksLaterEventsOfItsKey(t *testing.T) {
 	require.Equal(t, 25, unrecorded)
 }
 
+// Only a timeout says that writes are too large. Of the eight parts into which a locked row divides
+// a settle, the seven without it stay whole, even if they come after its first failure.
+func TestLockedRowLeavesTheOtherPartsOfASettleWhole(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(512)
+		f.store.locked = "0"
+		var sizes []int
+		f.withWorkers(1, func(c *Config) {
+			c.BatchSize = 512
+			on(c, func(n Settled) { sizes = append(sizes, n.Rows.Sent) })
+		})
+		stop := f.start(t)
+		time.Sleep(f.store.lease - time.Second)
+		stop()
+		require.Equal(t, slices.Repeat([]int{64}, 7), sizes[:7])
+	})
+}
+
 // slowSettles times out on more than ten rows.
 type slowSettles struct{ *fakeStore }
 
