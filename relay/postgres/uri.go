@@ -176,8 +176,8 @@ func parseDriverParts(base string, parameters []parameter) (*pgx.ConnConfig, err
 	return parsed, nil
 }
 
-// parseURI has the driver parse a URI. With keys, it refuses all other parameters, and reads none of
-// the certificate files that the environment names. The URI must then have a query.
+// parseURI has the driver parse a URI. With keys, it refuses all other parameters, and reads none
+// of the certificate files that the environment names. The URI must then have a query.
 func parseURI(uri string, keys []string) (*pgx.ConnConfig, error) {
 	if keys != nil {
 		if !strings.HasSuffix(uri, "?") {

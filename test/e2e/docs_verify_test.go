@@ -173,12 +173,13 @@ func (s *docsShell) checkReplay() {
 	require.Contains(s.t, s.run("failed/plugin-replay"), "4711")
 	require.Contains(s.t, s.run("failed/plugin-discard"), "To discard them, add --execute")
 	require.Contains(s.t, s.run("failed/query"), "larger than the limit|1|")
-	require.Contains(s.t, s.run("failed/replay-command"), "4711")
-	require.Contains(s.t, s.run("failed/discard-command"), "would be discarded, beginning with 4711")
+	runWithTime := func(name string) string { return s.bash(s.code("failed/set-time")+"\n"+s.code(name), "") }
+	require.Contains(s.t, runWithTime("failed/replay-command"), "4711")
+	require.Contains(s.t, runWithTime("failed/discard-command"), "would be discarded, beginning with 4711")
 
 	require.Contains(s.t, s.run("failed/plugin-mark"), "No waiting event matches")
 	require.Contains(s.t, s.run("failed/plugin-discard-topic"), "No FAILED event matches")
-	require.Contains(s.t, s.run("failed/mark-command"), "0 waiting events would be marked")
+	require.Contains(s.t, runWithTime("failed/mark-command"), "0 waiting events would be marked")
 	require.Contains(s.t, s.run("failed/plugin-republish"), "were published since")
 
 	s.write("replay.yaml", s.code("failed/replay"))

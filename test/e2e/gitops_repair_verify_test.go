@@ -91,7 +91,7 @@ func TestFleetIsRunFromGitAndItsStatusAlone(t *testing.T) {
 
 	d.rotatePassword()
 	finishLoad()
-	d.repairOversizedEvent()
+	d.repairEventsOfTwoCauses()
 
 	kubectlOutput(t, "delete", "kustomization/"+teamNamespace, "-n", "flux-system", "--timeout=2m")
 	kubectlOutput(t, "delete", "namespace", teamNamespace)
@@ -138,18 +138,32 @@ func (d developer) rotatePassword() {
 	d.shop.awaitPublishing(d.t)
 }
 
-// repairOversizedEvent first replays the event without a fix, and then with the fix in one commit.
-func (d developer) repairOversizedEvent() {
-	d.shop.exec(d.t, `INSERT INTO outbox (key, payload) VALUES ('order-7', repeat('x', 1500000)::bytea), ('order-7', 'paid')`)
+// repairEventsOfTwoCauses first replays the events without a fix, and then with the fix for one of
+// them in one commit. It discards the other as the manual says.
+func (d developer) repairEventsOfTwoCauses() {
+	d.shop.exec(d.t, `INSERT INTO outbox (key, topic, payload)
+		VALUES ('order-7', NULL, repeat('x', 1500000)::bytea), ('order-7', NULL, 'paid'), ('order-8', 'no such topic', 'paid')`)
 	const failedEvents = `get outboxrelay/staging-orders -o jsonpath={.status.conditions[?(@.type=="FailedEvents")].message}`
-	d.await(failedEvents, "too large.*compression")
-	replay := func(name string) string { return fmt.Sprintf(teamReplay, name, time.Now().UTC().Format(time.RFC3339)) }
+	d.await(failedEvents, "too large.*illegal topic.*compression")
+	now := func() string { return time.Now().UTC().Format(time.RFC3339) }
 
-	d.push("None", replay("hasty"))
+	d.push("None", fmt.Sprintf(teamReplay, "hasty", now()))
 	d.await("get outboxreplay", `staging-hasty .*FailedAgain`)
 
-	d.push("Gzip", replay("compressed"))
-	d.await("get outboxreplay", `staging-compressed .* True +1 +1 +0 +Replayed`)
+	d.push("Gzip", fmt.Sprintf(teamReplay, "compressed", now()))
+	d.await("get outboxreplay", `staging-compressed .* True +2 +2 +1 +FailedAgain`)
+	d.await(failedEvents, `among the oldest: an illegal topic name\.`)
+
+	blocks, err := docs.NamedBlocks(stack.Root())
+	require.NoError(d.t, err)
+	discard := "---\n" + strings.Replace(blocks["failed/discard-by-cause"].Code, "2026-12-01T10:00:00Z", now(), 1) + "\n  execute: true\n"
+	d.push("Gzip", strings.NewReplacer("illegal-topics", "guess", "the event's own topic has an invalid name%", "%illegal%").Replace(discard))
+	d.await("get outboxreplay", `staging-guess .* True +0 .*NoEvents`)
+	kubectlOutput(d.t, "wait", "--for=condition=Ready", "kustomization/"+teamNamespace, "-n", "flux-system", "--timeout=2m")
+
+	d.push("Gzip", discard)
+	d.await("get outboxreplay", `staging-illegal-topics .* True +1 .*Discarded`)
 	d.await("get outboxrelay", `staging-orders .*Publishing`)
 	d.shop.awaitResult(d.t, "SELECT count(*) FROM outbox", "0")
+	d.shop.awaitResult(d.t, "SELECT string_agg(discarded_row ->> 'key', ' ') FROM relayfleet_replay", "order-8")
 }

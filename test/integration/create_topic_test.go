@@ -152,7 +152,8 @@ func TestSingleReplicaIsRefusedAsTheNextTopic(t *testing.T) {
 			f.subscribe("next")
 			f.requireRefused()
 
-			// Once a relay has recorded the new topic, the fleet may be publishing, if only to the rows' own.
+			// Once a relay has recorded the new topic, the fleet may be publishing, if only to the
+			// rows' own.
 			f.insert(&f.Name)
 			f.log(drainOnly)
 			require.Regexp(t, singleReplicaWarning, f.log(createAndExit))
