@@ -635,7 +635,8 @@ var ReplayReasons = append([]Reason{
 	{
 		ReasonNoEvents, "True",
 		"The replay, discard or mark has ended without changing a row, because no event matches its selection.",
-		"If events are still FAILED, create a new OutboxReplay with [another selection](../operations/failed-events.md#select-events-by-cause).",
+		"If events are still FAILED, create a new OutboxReplay with " +
+			"[another selection](../operations/failed-events.md#select-events-by-cause).",
 	},
 	{ReasonDiscarded, "True", "The discard is complete.", ""},
 	{

@@ -321,7 +321,8 @@ var (
 	})
 	RetentionMissing = define("RetentionMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: NeedsUser,
-		Message: "table {table} keeps its published rows, but the spec has no retention.policy, so relays would delete them: {retentionAdvice}",
+		Message: "table {table} keeps its published rows, but the spec has no retention.policy, " +
+			"so relays would delete them: {retentionAdvice}",
 		Meaning: "The table was last prepared or served with `retention.policy: Keep` or with `sentSeconds`, " +
 			"and these settings have no `retention`.",
 		Action: "Write the line from the message. The table [stores your answer](../guides/tables.md#the-table-stores-your-retention).",

@@ -111,7 +111,8 @@ func RetentionAdvice(details []string) string {
 	if at := slices.IndexFunc(details, sentSecondsDetail.MatchString); at >= 0 {
 		retention = sentSecondsDetail.ReplaceAllString(details[at], "{policy: Delete, sentSeconds: $1}")
 	}
-	return "write `retention: " + retention + "` to go on keeping them, or `retention: {policy: Delete}` to delete each row as it is published"
+	return "write `retention: " + retention + "` to go on keeping them, " +
+		"or `retention: {policy: Delete}` to delete each row as it is published"
 }
 
 // HeaderDetail returns the detail that identifies a custom HTTP header's value file, such as

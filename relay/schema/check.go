@@ -64,7 +64,8 @@ func New(db *postgres.DB, table outbox.Table, m outbox.Mapping, use Use) *Checke
 // the database that relays now use the table.
 func (c *Checker) Check(ctx context.Context) error {
 	needsAll := c.monitorBlocks.Load()
-	found, err := c.run(ctx, facts.Caller{IsRelay: true, IsWaiting: true, HasStarted: c.hasStarted.Load()}, func(ctx context.Context, r *run) {
+	caller := facts.Caller{IsRelay: true, IsWaiting: true, HasStarted: c.hasStarted.Load()}
+	found, err := c.run(ctx, caller, func(ctx context.Context, r *run) {
 		c.checkEssentials(ctx, r)
 		if needsAll {
 			c.checkTheRest(ctx, r)

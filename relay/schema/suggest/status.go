@@ -40,7 +40,7 @@ func (g *guesser) guessStatus(s state, hasLease bool) statuses {
 			e.Why += " Found: " + valueList(values) + "."
 		}
 		if g.preset == settings.PresetStatusCodes {
-			e.Why += " Only if your codes mean the same as those of preset StatusCodes, write " + statusesOf(g.preset.Mapping()).yaml() + "."
+			e.Why += " Only if your codes mean what those of preset StatusCodes do, write " + statusesOf(g.preset.Mapping()).yaml() + "."
 		}
 		e.assumed = statuses{cmp.Or(guessed.ready, "-1"), guessed.inProgress, cmp.Or(guessed.sent, "-2"), guessed.failed}.yaml()
 		if guessed.ready != "" && guessed.sent != "" {
