@@ -152,6 +152,9 @@ func replayNow(c *cobra.Command, s settings.Settings, r settings.Replay) error {
 	switch {
 	case r.Execute && *p.Selected == 0:
 		fmt.Fprintf(c.ErrOrStderr(), "Warning: %s.\n", report.NoEventsWarning)
+	case run.DoneBefore > 0 && *p.Selected == run.DoneBefore:
+		fmt.Fprintln(c.ErrOrStderr(), "Warning: this request has run before, and has no event left to change. "+
+			"For a new repair, give a later time or another --reason.")
 	case !r.Execute && *p.Selected >= r.Selection.EffectiveLimit():
 		fmt.Fprintln(c.OutOrStdout(), report.LimitReached)
 	}

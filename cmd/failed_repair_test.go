@@ -48,6 +48,12 @@ func TestRepairsByTopicAndTimeFromATerminal(t *testing.T) {
 	require.Equal(t, "2 events would be published again, beginning with 8, 4.\nNothing is done without --execute.\n", output(lastHour))
 
 	require.Contains(t, output(lastHour+" --limit 1"), "The count has reached --limit")
+	once := strings.Fields("failed discard --limit 1 --execute --reason test --requested-by me --config " + config + " --until " + time.Now().Format(time.RFC3339Nano))
+	for _, isRepeated := range []bool{false, true} {
+		text, err := run(t, once...)
+		require.NoError(t, err)
+		require.Equal(t, isRepeated, strings.Contains(text, "Warning: this request has run before"), text)
+	}
 	for _, command := range []string{"replay", "discard", "mark"} {
 		const nothing = " --for-topic unknown"
 		require.NotContains(t, output(command+nothing), "Warning")

@@ -138,7 +138,7 @@ func TestDiscardFromATerminal(t *testing.T) {
 
 	text, err := discard("--id", "2", "--failed-before", "2001-01-01T00:00:00Z", "--execute")
 	require.NoError(t, err)
-	require.Equal(t, "Nothing to discard: no selected event was FAILED before 2001-01-01T00:00:00Z.\n", text)
+	require.Regexp(t, "^Nothing to discard: no selected event was FAILED before 2001-01-01T00:00:00Z.\nWarning: no event matches.*\n$", text)
 	text, err = discard("--id", "2,4")
 	require.NoError(t, err)
 	require.Contains(t, text, "1 event would be discarded, beginning with 2.")

@@ -71,6 +71,8 @@ type Run struct {
 	Config
 	limiter    *rate.Limiter
 	batchLimit sqlstore.RowLimit
+	// DoneBefore is how many rows had been changed when Once last began. Read it after Once returns.
+	DoneBefore int64
 
 	mu struct {
 		sync.Mutex
@@ -127,6 +129,7 @@ func (r *Run) Once(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.DoneBefore = done
 	left := max(0, r.Limit-done)
 	remaining, err := r.Store.Remaining(ctx, r.Replay, left)
 	if err != nil {

@@ -71,7 +71,7 @@ func DecodeReplay(message string) (Replay, error) {
 const (
 	// NoEventsWarning is for an execution that has selected nothing.
 	NoEventsWarning = "no event matches the selection, so nothing was changed: " +
-		"check its times, and take an error pattern from docs/operations/failed-events.md#select-events-by-cause"
+		"check its times and filters; docs/operations/failed-events.md#select-events-by-cause lists the patterns of errors"
 	// LimitReached is for a dry run that has counted as many events as its limit allows.
 	LimitReached = "The count has reached --limit, so more events may match."
 )
