@@ -66,8 +66,8 @@ type Priority struct {
 // Retention says what becomes of published rows.
 type Retention struct {
 	// Policy decides whether relays delete published rows. You must set it before the relays' columns
-	// can be added to a table that has rows, and once the table keeps its rows. Default: Delete; Keep
-	// with claims in rows.
+	// can be added to a table that has rows. A table that keeps its rows refuses settings without it.
+	// Default: Delete; Keep with claims in rows.
 	Policy RetentionPolicy `json:"policy,omitempty"`
 	// SentSeconds is how long a published row is kept, from 60 to 31536000. It requires policy Delete.
 	// Default: deleted at once; 604800 (a week) with claims in rows.

@@ -25,13 +25,17 @@ func TestTablesOfRecipesAreClosedToWebRoles(t *testing.T) {
 		require.NoError(t, server.CreateRole(t.Context(), role))
 	}
 	u, code := newUserOn(t, server), guideBlocks(t)
-	u.sql("ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO " + strings.Join(facts.WebRoles, ", "))
+	for _, kind := range []string{"TABLES", "FUNCTIONS"} {
+		u.sql("ALTER DEFAULT PRIVILEGES GRANT ALL ON " + kind + " TO " + strings.Join(facts.WebRoles, ", "))
+	}
+	u.run(applyWithFlags + "; " + applyWithFlags + " --table event_queue")
 	u.sql(`CREATE TABLE "OutboxEvent" (payload json)`)
-	require.Empty(t, u.paste(code("scheduled/table")+code("existing-tables/copy")))
+	require.Empty(t, u.paste(code("scheduled/table")+code("existing-tables/copy")+code("rows-to-shards/redirect")))
 	for _, role := range facts.WebRoles {
 		open := u.column("SELECT tablename::text FROM pg_tables WHERE schemaname = 'public' AND " +
-			"has_table_privilege('" + role + "', format('%I.%I', schemaname, tablename), 'SELECT, INSERT')")
+			"has_table_privilege('" + role + "', format('%I.%I', schemaname, tablename), 'SELECT, INSERT') AND tablename <> 'relayfleet_destination'")
 		require.Equal(t, []string{"OutboxEvent"}, open, role)
+		require.False(t, database.Query[bool](t, u.db, "SELECT has_function_privilege($1, 'move_to_queue()', 'EXECUTE')", role))
 	}
 }
 

@@ -4548,9 +4548,9 @@ spec:
                       rows after sentSeconds, and needs the DELETE privilege and an
                       index. FAILED rows are never deleted. With claims by shard,
                       kept rows are marked in the sentAt column. You must set it before
-                      the relays'' columns can be added to a table that has rows,
-                      and once the table keeps its rows. Default: Delete; Keep with
-                      claims in rows.'
+                      the relays'' columns can be added to a table that has rows.
+                      A table that keeps its rows refuses a spec without it. Default:
+                      Delete; Keep with claims in rows.'
                     enum:
                     - Keep
                     - Delete
