@@ -110,8 +110,11 @@ func successSummary(spec v1beta1.OutboxReplaySpec) summary {
 // so that a sync can end.
 func (s *replayScope) resultSummary(status *v1beta1.OutboxReplayStatus) summary {
 	v := successSummary(s.replay.Spec)
-	if s.replay.Spec.Execute && ptr.Equal(status.Selected, new(int64(0))) {
-		v.reason, v.message = conditions.ReasonNoEvents, report.NoEventsWarning
+	if ptr.Equal(status.Selected, new(int64(0))) {
+		v.message = report.NoEventsWarning
+		if s.replay.Spec.Execute {
+			v.reason = conditions.ReasonNoEvents
+		}
 	}
 	warn := func(reason, text string) {
 		v.message = text + "; " + v.message

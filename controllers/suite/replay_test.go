@@ -178,6 +178,17 @@ func TestExecutionThatSelectsNothingWarnsAndIsReady(t *testing.T) {
 	}
 }
 
+func TestDryRunThatSelectsNothingAdvisesNoExecution(t *testing.T) {
+	t.Parallel()
+	f := newReplayFixture(t)
+	f.create(f.outbox())
+	f.startOperator()
+	job, none := f.job("again-dry-run", ""), new(int64(0))
+	f.completeJob(job, f.startJob(job, report.Replay{}), report.Replay{Selected: none, Replayed: none, Done: true})
+	ready := meta.FindStatusCondition(f.waitFor(conditions.ReasonDryRun).Status.Conditions, v1beta1.ConditionReady)
+	require.Equal(t, report.NoEventsWarning, ready.Message)
+}
+
 func TestRepublishOfUnnumberedRowsLeadsToTheLog(t *testing.T) {
 	t.Parallel()
 	f := newReplayFixture(t, executed, func(r *v1beta1.OutboxReplay) { r.Spec.Republish = true })
