@@ -37,6 +37,9 @@ type pollersTable struct {
 	diagnosis string
 	// statuses answers the question about codes, whose meaning only the user knows.
 	statuses map[string]string
+	// hasOtherCode says that the old publisher's code is not the mapped one, so that compare counts no
+	// row as published.
+	hasOtherCode bool
 	// startsWithProvision makes a Job refuse the table, so that no relay runs.
 	startsWithProvision bool
 	lacksSelect         bool
@@ -62,7 +65,7 @@ var pollersTables = []pollersTable{
 		name: "codes", diagnosis: `table "public.outbox"`,
 		columns: `id bigserial PRIMARY KEY, event_id uuid NOT NULL, send_status smallint NOT NULL DEFAULT 0,
 			attempts integer NOT NULL DEFAULT 0, next_attempt_at timestamptz NOT NULL DEFAULT now()`,
-		markPublished: "send_status = 4", isPublished: "send_status IN (2, 4)",
+		markPublished: "send_status = 4", isPublished: "send_status IN (2, 4)", hasOtherCode: true,
 		statuses: map[string]string{"ready": "0", "inProgress": "1", "sent": "2", "failed": "3"},
 	},
 	{
@@ -160,7 +163,7 @@ func (p pollersTable) compareInPod(t *testing.T, spec map[string]any) {
 	output, err := testStack.Kubectl.RunWithInput(t.Context(), manifest, strings.Fields(command)...)
 	require.NoError(t, err, output)
 	verdict := "no difference in 1 compared record"
-	if p.statuses != nil { // The old publisher's code is not the mapped one, so no row counts as published.
+	if p.hasOtherCode {
 		verdict = "the check is incomplete: 1 compared record matches"
 	}
 	require.Contains(t, output, verdict)
