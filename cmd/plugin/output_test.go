@@ -20,7 +20,7 @@ func TestStatusFormats(t *testing.T) {
 	row := shop + " orders Publishing 2s/30s 12 0 - 10 2/2 RelaysRunning"
 	wideRow := row + " 10m AtLeastOnce None public.outbox events v1\uFFFD"
 	for flags, want := range map[string][]string{
-		"--no-headers":         {row},
+		"--no-headers":         {row + " (oldest unsent 10m)"},
 		"-o wide":              {header, wideRow},
 		"-o wide --no-headers": {wideRow},
 		"-o name":              {"outboxrelay.outbox.relayfleet.io/orders"},

@@ -86,14 +86,22 @@ func waitingLine(f fleetStatus) string {
 	if f.Estimated != nil {
 		line += fmt.Sprintf(" (an estimated %s, blocked events included)", countFigure(f.Estimated, nil))
 	}
+	hasBlockedLine := f.Blocked != nil && *f.Blocked > 0
+	if f.HasMuchOlderUnsent() && !hasBlockedLine {
+		line += oldestUnsentNote(f)
+	}
 	return line
+}
+
+func oldestUnsentNote(f fleetStatus) string {
+	return " (oldest unsent " + secondsFigure(f.OldestUnsentSeconds) + ")"
 }
 
 func blockedLines(f fleetStatus, width int) []string {
 	if f.Blocked == nil || *f.Blocked == 0 {
 		return nil
 	}
-	line := fmt.Sprintf("%s (oldest unsent %s)", countFigure(f.Blocked, f.CountLimit), secondsFigure(f.OldestUnsentSeconds))
+	line := countFigure(f.Blocked, f.CountLimit) + oldestUnsentNote(f)
 	if len(f.BlockedBy) > 0 {
 		line += ", behind FAILED " + strings.Join(f.BlockedBy, ", ")
 	}

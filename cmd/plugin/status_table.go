@@ -37,6 +37,9 @@ func (t *fleetTable) row(f fleetStatus) []string {
 		for _, cell := range cells {
 			row = append(row, printable(cmp.Or(cell, unknownFigure)))
 		}
+	} else if f.HasMuchOlderUnsent() {
+		// The note ends the row, so that it moves no column for --watch or for a script.
+		row[len(row)-1] += oldestUnsentNote(f)
 	}
 	return row
 }

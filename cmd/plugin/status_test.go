@@ -143,13 +143,14 @@ func TestStatusShowsBlockedEvents(t *testing.T) {
 	out, err := run(t, "status", "-n", namespace)
 	require.NoError(t, err)
 	assert.Equal(t, []string{
-		namespace + " halted Blocked 2s/30s 12 1,234 10,000+ 10 2/2 EventsFailed",
-		namespace + " retried Blocked 2s/30s 12 0 10,000+ 10 2/2 BlockedByRetries",
+		namespace + " halted Blocked 2s/30s 12 1,234 10,000+ 10 2/2 EventsFailed (oldest unsent 10m)",
+		namespace + " retried Blocked 2s/30s 12 0 10,000+ 10 2/2 BlockedByRetries (oldest unsent 10m)",
 		namespace + " brief Publishing 2s/30s 12 0 10,000+ 10 2/2 RelaysRunning",
 	}, squeezedLines(out)[1:])
 	out, err = run(t, "status", "halted", "-n", namespace)
 	require.NoError(t, err)
 	assert.Contains(t, out, "\nBlocked       10,000+ (oldest unsent 10m), behind FAILED 7\n")
+	assert.Equal(t, 1, strings.Count(out, "oldest unsent"))
 	assert.NotContains(t, out, "BlockedByRetries", "one cause is one problem")
 
 	out, err = run(t, "status", "-n", namespace, "-o", "json")
@@ -161,6 +162,50 @@ func TestStatusShowsBlockedEvents(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(out), &fleets))
 	assert.Equal(t, "[{Blocked [{Blocked}]} {Blocked [{Blocked}]} {Publishing []}]", fmt.Sprint(fleets))
 	assert.Equal(t, 1, strings.Count(out, `"Publishing"`), "a fleet's state has one key")
+}
+
+func TestStatusShowsMuchOlderUnsentEvent(t *testing.T) {
+	ages := func(backlog, unsent int64) func(*v1beta1.OutboxRelay) {
+		return func(r *v1beta1.OutboxRelay) {
+			r.Status.Backlog.OldestEligibleAgeSeconds, r.Status.Backlog.OldestUnsentAgeSeconds = &backlog, &unsent
+		}
+	}
+	for name, c := range map[string]struct {
+		change func(*v1beta1.OutboxRelay)
+		want   string
+	}{
+		"missing topic":           {ages(0, 1020), "17m"},
+		"a minute older":          {ages(2, 62), "62s"},
+		"twice as old":            {ages(600, 1200), "20m"},
+		"idle":                    {ages(0, 0), ""},
+		"less than a minute":      {ages(2, 61), ""},
+		"less than twice as old":  {ages(600, 1199), ""},
+		"no backlog age":          {func(r *v1beta1.OutboxRelay) { r.Status.Backlog.OldestEligibleAgeSeconds = nil }, ""},
+		"no age of unsent events": {func(r *v1beta1.OutboxRelay) { r.Status.Backlog.OldestUnsentAgeSeconds = nil }, ""},
+		"old sample":              {func(r *v1beta1.OutboxRelay) { r.Status.Backlog.SampledAt.Time = time.Now().Add(-time.Hour) }, ""},
+		"suspended": {func(r *v1beta1.OutboxRelay) {
+			r.Spec.Suspend = true
+			plugintest.SetCondition(r, v1beta1.ConditionBacklogKnown, "Unknown", "Suspended", "no relay is running to sample the backlog")
+		}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			namespace := plugintest.Namespace(t)
+			plugintest.Fleet(t, namespace, "orders", func(r *v1beta1.OutboxRelay) {
+				ages(0, 1020)(r)
+				c.change(r)
+			})
+			list, err := run(t, "status", "-n", namespace)
+			require.NoError(t, err)
+			screen, err := run(t, "status", "orders", "-n", namespace)
+			require.NoError(t, err)
+			if c.want == "" {
+				assert.NotContains(t, list+screen, "oldest unsent")
+				return
+			}
+			assert.Contains(t, list, " RelaysRunning (oldest unsent "+c.want+")\n")
+			assert.Contains(t, screen, "\nWaiting       12 (oldest unsent "+c.want+")\n")
+		})
+	}
 }
 
 func TestStatusShowsEventsInDoubt(t *testing.T) {

@@ -110,6 +110,18 @@ func (s Summary) withoutOldNumbers() Summary {
 	return s
 }
 
+// HasMuchOlderUnsent reports whether the oldest unsent event is at least twice as old as the
+// backlog age, and at least a minute older. The backlog age leaves out events that are not due,
+// such as those that await a retry for a missing topic. A smaller difference is normal, because
+// events are in flight or are retried briefly.
+func (s Summary) HasMuchOlderUnsent() bool {
+	if s.AgeSeconds == nil || s.OldestUnsentSeconds == nil {
+		return false
+	}
+	age, oldest := *s.AgeSeconds, *s.OldestUnsentSeconds
+	return oldest >= 2*age && oldest >= age+60
+}
+
 // WithFlags does for a replay what Summary.WithFlags does for a fleet.
 func (s ReplaySummary) WithFlags(flags []string) ReplaySummary {
 	s.Message, s.Next = withFlags(s.Message, flags), withFlags(s.Next, flags)

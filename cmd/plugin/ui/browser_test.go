@@ -32,6 +32,7 @@ func TestInBrowser(t *testing.T) {
 		run  func(*testing.T, browser)
 	}{
 		{"screens", testScreens},
+		{"much older unsent event", testMuchOlderUnsentEvent},
 		{"replay with hostile text", testReplay},
 		{"suspend and resume", testSuspendAndResume},
 		{"outcomes of replays", testReplayOutcomes},
@@ -49,7 +50,7 @@ func TestInBrowser(t *testing.T) {
 		{"lost connections", testLostConnections},
 		{"many fleets", testManyFleets},
 	}
-	for _, c := range effort.Pick(cases[:14], cases) {
+	for _, c := range effort.Pick(cases[:15], cases) {
 		t.Run(c.name, func(t *testing.T) { c.run(t, chromium) })
 	}
 }
@@ -130,6 +131,43 @@ func testScreens(t *testing.T, chromium browser) {
 	b.equals(fitsTheScreen, true)
 	require.Eventually(t, func() bool { return s.cluster.watches.Load() == 1 }, patience, 20*time.Millisecond, "pods and replays are no longer watched")
 	require.EqualValues(t, 1, s.execs.Load())
+}
+
+func testMuchOlderUnsentEvent(t *testing.T, chromium browser) {
+	t.Helper()
+	namespace := plugintest.Namespace(t)
+	create := func(name string, age, unsent, waiting, blocked int64) *v1beta1.OutboxRelay {
+		return plugintest.Fleet(t, namespace, name, func(r *v1beta1.OutboxRelay) {
+			setStill(r, 0, age, waiting)
+			r.Status.Backlog.OldestUnsentAgeSeconds, r.Status.Backlog.Blocked = &unsent, &blocked
+		})
+	}
+	busy, blocked := create("busy", 600, 700, 9000, 0), create("blocked", 0, 600, 0, 5)
+	healthy, retrying := create("healthy", 2, 9, 12, 0), create("retrying", 0, 1020, 0, 0)
+	const backlogCells, backlogTile = "td[data-label=Backlog]", ".tile:nth-child(2)"
+
+	s := startSite(t, Options{})
+	b := chromium.open(t, s, "/")
+	b.equals(textsOf(fleetNames), "blocked|busy|healthy|retrying")
+	b.equals(textsOf(backlogCells), "5\n5 blocked\noldest unsent 10 min|9,000|12|0\noldest unsent 17 min")
+	b.equals(textsOf(backlogCells+" :is(.over, .warn, .bad)"), "5 blocked")
+	b.emulate(375, "light")
+	b.equals(fitsTheScreen, true)
+
+	for _, c := range []struct {
+		relay         *v1beta1.OutboxRelay
+		want, warning string
+	}{
+		{retrying, "0\noldest unsent 17 min", ""},
+		{blocked, "5\n5 blocked, oldest unsent 10 min", "5 blocked, oldest unsent 10 min"},
+		{busy, "9,000", ""},
+		{healthy, "12", ""},
+	} {
+		b.do(chromedp.Navigate(strings.TrimSuffix(s.url, "/") + pageOf(c.relay)))
+		b.shows(backlogTile, "Backlog\n"+c.want+"\nsampled ")
+		b.equals(textsOf(backlogTile+" :is(.over, .warn, .bad)"), c.warning)
+		b.equals(fitsTheScreen, true)
+	}
 }
 
 func testSuspendAndResume(t *testing.T, chromium browser) {

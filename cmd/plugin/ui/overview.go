@@ -21,6 +21,9 @@ type row struct {
 	// Totals says in which of the overview's counters, such as "behind", the fleet is included.
 	// There can be several, whereas State names only the worst problem.
 	Totals map[string]bool `json:"totals"`
+	// ShowsOldestUnsent is the result of HasMuchOlderUnsent, so that the page and the status command
+	// follow the same rule.
+	ShowsOldestUnsent bool `json:"showsOldestUnsent,omitempty"`
 }
 
 func newRow(relay *v1beta1.OutboxRelay, summary fleet.Summary) row {
@@ -29,14 +32,18 @@ func newRow(relay *v1beta1.OutboxRelay, summary fleet.Summary) row {
 	isFalse := func(names ...string) bool {
 		return !relay.Spec.Suspend && slices.ContainsFunc(names, func(t string) bool { return meta.IsStatusConditionFalse(conditions, t) })
 	}
-	return row{Summary: summary, UID: relay.UID, History: chartdata.Decode(relay.Status.ChartData), Totals: map[string]bool{
+	totals := map[string]bool{
 		"not-ready": isFalse(v1beta1.ConditionReady, v1beta1.ConditionAvailable) ||
 			summary.State == fleet.Stalled || summary.State == fleet.NotReady,
 		"behind": isFalse(v1beta1.ConditionBacklogWithinTarget) || summary.State == fleet.Behind,
 		"failed": summary.Failed != nil && *summary.Failed > 0,
 		"outage": isFalse(v1beta1.ConditionDatabaseReachable, v1beta1.ConditionSchemaValid, v1beta1.ConditionBrokerReachable,
 			v1beta1.ConditionSchemaRegistryReachable, v1beta1.ConditionPublishing) || summary.State == fleet.Outage,
-	}}
+	}
+	return row{
+		Summary: summary, UID: relay.UID, History: chartdata.Decode(relay.Status.ChartData), Totals: totals,
+		ShowsOldestUnsent: summary.HasMuchOlderUnsent(),
+	}
 }
 
 // overview returns the data of the page that lists all fleets. Each fleet is under the key

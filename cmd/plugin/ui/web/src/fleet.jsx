@@ -9,7 +9,7 @@ import { age, HOUR, rate, relays, span, steps } from "./history.js";
 import { ReplayDialog, Replays } from "./replay.jsx";
 import { useNow } from "./server.js";
 import { Message, Text } from "./text.jsx";
-import { Advice, Age, Backlog, Card, Facts, RelayCount, Sampled, State, Table, Watched, WhyNoBacklog } from "./widgets.jsx";
+import { Advice, Age, Backlog, Card, Facts, OldestUnsent, RelayCount, Sampled, State, Table, Watched, WhyNoBacklog } from "./widgets.jsx";
 
 export const Fleet = ({ address, parts }) => (
   <>
@@ -104,7 +104,7 @@ function Figures({ fleet, now }) {
   return (
     <dl class="tiles">
       <Tile label="Backlog age / target" note={sampled}><Age fleet={fleet} /></Tile>
-      <Tile label="Backlog" note={fleet.waiting == null ? <WhyNoBacklog fleet={fleet} /> : <>{blocked}{sampled}</>}><Backlog fleet={fleet} /></Tile>
+      <Tile label="Backlog" note={fleet.waiting == null ? <WhyNoBacklog fleet={fleet} /> : <>{blocked || <OldestUnsent fleet={fleet} />}{sampled}</>}><Backlog fleet={fleet} /></Tile>
       <Tile label="Events/s" note={fleet.eventsPerSecond != null && sampled}>{number(fleet.eventsPerSecond)}</Tile>
       <Tile label="Relays ready"><RelayCount fleet={fleet} /></Tile>
     </dl>

@@ -4,7 +4,7 @@ import { count, fullName, labelled, number, plural } from "./format.js";
 import { useNow } from "./server.js";
 import { Sparkline } from "./sparkline.jsx";
 import { Message } from "./text.jsx";
-import { Age, Backlog, RelayCount, Sampled, State, Table, WhyNoBacklog } from "./widgets.jsx";
+import { Age, Backlog, OldestUnsent, RelayCount, Sampled, State, Table, WhyNoBacklog } from "./widgets.jsx";
 
 const TOTALS = [
   { id: "not-ready", label: "Not ready", tone: "bad" },
@@ -71,7 +71,7 @@ function Fleets({ fleets, filters }) {
     { title: "Fleet", class: "lead name", cell: (f) => <><Link to={{ fleet: fullName(f), ...filters }}>{f.name}</Link><small>{f.namespace}</small></> },
     { title: "State", class: "lead", cell: (f) => <><State state={f.state} />{f.state !== "Publishing" && <small class="clamp" title={labelled(f.message)}>{f.reason}: <Message text={f.message} /></small>}</> },
     { title: "Backlog age / target", class: "number", cell: (f) => <><Age fleet={f} /><Sampled fleet={f} now={now} /></> },
-    { title: "Backlog", class: "number", cell: (f) => <><Backlog fleet={f} /><WhyNoBacklog fleet={f} />{f.blocked > 0 && <small class="over">{count(f.blocked, f.countLimit)} blocked</small>}</> },
+    { title: "Backlog", class: "number", cell: (f) => <><Backlog fleet={f} /><WhyNoBacklog fleet={f} />{f.blocked > 0 && <small class="over">{count(f.blocked, f.countLimit)} blocked</small>}<OldestUnsent fleet={f} /></> },
     { title: "FAILED", class: "number", cell: (f) => <span class={f.failed ? "over" : ""}>{count(f.failed, f.countLimit)}</span> },
     { title: "Events/s, last hour", class: "number double", cell: (f) => <>{number(f.eventsPerSecond)}<Sparkline history={f.history} now={now} /></> },
     { title: "Relays", class: "number", cell: (f) => <RelayCount fleet={f} /> },

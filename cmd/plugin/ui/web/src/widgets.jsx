@@ -20,6 +20,12 @@ export const Age = ({ fleet }) => (
 export const Backlog = ({ fleet: { waiting, blocked = 0, estimated, countLimit } }) =>
   (estimated ? `≈ ${number(estimated)}` : count(waiting == null ? waiting : waiting + blocked, countLimit));
 
+// OldestUnsent shows the age of events that the backlog leaves out. It has no warning colour,
+// because they may be scheduled for later.
+export const OldestUnsent = ({ fleet }) => fleet.showsOldestUnsent && (
+  <small class="wrap"><span class="short">oldest unsent</span> <span class="short">{duration(fleet.oldestUnsentSeconds)}</span></small>
+);
+
 // Sampled gives the age of a number from the status, which can be ten minutes old.
 export const Sampled = ({ fleet, now }) => fleet.sampledAt && <small>sampled {since(fleet.sampledAt, now)} ago</small>;
 
