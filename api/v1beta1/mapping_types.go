@@ -64,7 +64,7 @@ type Filter struct {
 	Column Name `json:"column,omitempty"`
 
 	// values are the values to match, written as text. They are part of the relays' indexes, so
-	// run relayfleet schema apply when you change them.
+	// before you add one, run the statements that relayfleet schema check prints for the new list.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=50
 	// +kubebuilder:validation:items:MaxLength=512

@@ -3929,8 +3929,9 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       values:
                         description: values are the values to match, written as text.
-                          They are part of the relays' indexes, so run relayfleet
-                          schema apply when you change them.
+                          They are part of the relays' indexes, so before you add
+                          one, run the statements that relayfleet schema check prints
+                          for the new list.
                         items:
                           maxLength: 512
                           pattern: ^[^\x00]*$

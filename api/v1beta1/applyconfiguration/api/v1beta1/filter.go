@@ -11,7 +11,7 @@ type FilterApplyConfiguration struct {
 	// be one that relays write.
 	Column *string `json:"column,omitempty"`
 	// values are the values to match, written as text. They are part of the relays' indexes, so
-	// run relayfleet schema apply when you change them.
+	// before you add one, run the statements that relayfleet schema check prints for the new list.
 	Values []string `json:"values,omitempty"`
 }
 
