@@ -45,7 +45,7 @@ func TestSchemaRemediesOfClaimsByShardNameTheObject(t *testing.T) {
 	require.Contains(t, message(problem.TableMissing, "crashes"), "relayfleet_crashes")
 	require.Regexp(t, "an ORM's migration .* --own-schema", message(problem.TableMissing, "crashes"))
 	require.Contains(t, message(problem.PermissionDenied, "crashes"), "relayfleet_crashes")
-	require.Contains(t, message(problem.TableMissing, "journal"), "schema apply --delivery ExactlyOnce")
+	require.Regexp(t, "schema apply --delivery ExactlyOnce .* a retention .* --config", message(problem.TableMissing, "journal"))
 	for _, code := range []problem.Code{
 		problem.TableMissing, problem.PermissionDenied, problem.RowSecurity, problem.Unlogged, problem.ReplicaIdentityMissing, problem.StatementRefused,
 	} {

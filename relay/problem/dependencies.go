@@ -197,13 +197,16 @@ var (
 				"and exclude that schema from generated migrations"},
 			{DetailJournal, "the table relayfleet_journal, which spec.delivery ExactlyOnce needs, is missing for table {table}: " +
 				"run relayfleet schema apply --delivery ExactlyOnce --role ROLE to create it. " +
+				"If the spec has a retention or a mapping, copy them into a settings file, and add --config. " +
 				"If an ORM might drop it, add --own-schema and exclude the schema relayfleet from generated migrations"},
 		},
 		Meaning: "The table does not exist, is a view, or is not visible to the role. " +
 			"Relays also need `relayfleet_crashes` and, with ExactlyOnce, `relayfleet_journal`.",
 		Action: "If the table was renamed or moved, [correct `spec.table`](../guides/tables.md#rename-a-column-or-the-table). " +
 			"Otherwise check that name and USAGE on its schema, or [create the table](../guides/tables.md). " +
-			"Make sure that your [ORM's migrations](../guides/migrations.md) do not drop it.",
+			"Make sure that your [ORM's migrations](../guides/migrations.md) do not drop it. " +
+			"To create a missing journal, run `schema apply` with " +
+			"[the fleet's settings](../guides/tables.md#the-table-stores-your-retention).",
 		InRows: "Relays need neither `relayfleet_crashes` nor `relayfleet_journal`.",
 	})
 	PresetMismatch = define("PresetMismatch", Row{
