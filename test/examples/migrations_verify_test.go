@@ -173,13 +173,48 @@ func TestFlywayKeepsTheOutbox(t *testing.T) {
 
 	// As a migration, the printed SQL needs no setting.
 	write(t, filepath.Join(flyway.dir, "src/main/resources/db/migration/V2__outbox.sql"), printed(t, block(t, tableBlock)))
+	createsOutbox(t, flyway)
+}
+
+func TestLiquibaseRunsThePrintedSQL(t *testing.T) {
+	needServers(t)
+	liquibase := javaProject(t, "testdata/migrations").with("shop.Update")
+	sql := printed(t, block(t, tableBlock))
+	t.Run("formatted SQL", func(t *testing.T) {
+		write(t, filepath.Join(liquibase.dir, "changelog.sql"), "--liquibase formatted sql\n\n--changeset shop:outbox\n"+sql+ordersTable)
+		createsOutbox(t, liquibase.with("changelog.sql"))
+	})
+	t.Run("sqlFile", func(t *testing.T) {
+		write(t, filepath.Join(liquibase.dir, "outbox.sql"), sql+ordersTable)
+		createsOutbox(t, liquibase.with("changelog.yaml"))
+	})
+}
+
+func TestSpringRunsThePrintedSQL(t *testing.T) {
+	needServers(t)
+	spring := javaProject(t, "testdata/migrations").with("shop.Shop")
+	write(t, filepath.Join(spring.dir, "src/main/resources/schema.sql"), printed(t, block(t, tableBlock))+ordersTable)
+	s := createsOutbox(t, spring)
+
+	secondStart := s.as("owner", spring).start(t)
+	require.Error(t, secondStart.wait())
+	require.Contains(t, secondStart.stdout(), `relation "outbox" already exists`, "the guide's warning is outdated")
+}
+
+const ordersTable = "CREATE TABLE orders (id bigint PRIMARY KEY);\n"
+
+// createsOutbox runs a migration that has the guide's printed SQL and creates the table orders. It
+// does so in an empty database, whose default privileges open every new table to a web role.
+func createsOutbox(t *testing.T, migration program) *shop {
+	t.Helper()
 	s := emptyShop(t)
 	s.exec("DO $$ BEGIN CREATE ROLE anon; EXCEPTION WHEN duplicate_object THEN END $$")
-	s.execAs("owner", "ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO anon")
-	s.as("owner", flyway).run(t)
+	s.execAs("owner", "ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO anon; ALTER DEFAULT PRIVILEGES GRANT ALL ON SEQUENCES TO anon")
+	s.as("owner", migration).run(t)
 	require.Equal(t, newShop(t).column(relayObjects), s.column(relayObjects))
 	const openToAnon = "SELECT relname::text FROM pg_class WHERE relkind = 'r' AND has_table_privilege('anon', oid, 'INSERT')"
-	require.Contains(t, s.column(openToAnon), "flyway_schema_history")
+	require.Contains(t, s.column(openToAnon), "orders")
 	require.NotRegexp(t, "outbox|relayfleet", s.column(openToAnon))
 	s.requireWorking()
+	return s
 }

@@ -1,0 +1,6 @@
+databaseChangeLog:
+- changeSet:
+    id: outbox
+    author: shop
+    changes:
+    - sqlFile: {path: outbox.sql}
