@@ -131,7 +131,7 @@ func (p parameter) isValidForDriver() bool {
 	if p.name == "port" {
 		return true // A list of ports is valid only together with its hosts.
 	}
-	_, err := parseURI("postgres://user:password@localhost/database?"+p.raw, driverKeys)
+	_, err := parseURI("postgres://user:password@localhost/database", []string{p.raw}, driverKeys)
 	return err == nil
 }
 

@@ -70,6 +70,7 @@ func TestProviderURIsAreAccepted(t *testing.T) {
 		"Neon":          "postgresql://u:endpoint=ep-a$pw@db.example/app?sslmode=require&channel_binding=require&options=endpoint%3Dep-a",
 		"Prisma":        "postgresql://u:p@db.example/app?schema=public",
 		"keepalives":    "postgresql://u:p@db.example/app?gssencmode=disable&keepalives=1&keepalives_idle=30&tcp_user_timeout=10000",
+		"a final ?":     "postgresql://db.example/app?user=who?",
 		"several hosts": "postgresql://u:p@/app?host=a,b&port=1,2&load_balance_hosts=random&target_session_attrs=read-write",
 	} {
 		parsed, err := config.connection(credentials{uri: uri})

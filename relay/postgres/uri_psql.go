@@ -21,7 +21,7 @@ import (
 var psqlKeys = []string{"sslrootcert", "sslcert", "sslkey", "sslpassword", "sslcertmode", "passfile"}
 
 // withoutTLS is the query of a URI for which the driver reads none of the files that PGSSL* names.
-const withoutTLS = "?sslmode=disable&sslrootcert=&sslnegotiation=postgres"
+const withoutTLS = "sslmode=disable&sslrootcert=&sslnegotiation=postgres"
 
 // driverName matches the schemes of JDBC, R2DBC, SQLAlchemy, Ecto and Django's PostGIS backend.
 var driverName = regexp.MustCompile(`^(jdbc:|r2dbc:)?(postgres|postgresql|postgis|ecto)(\+\w+)?://`)
@@ -40,7 +40,7 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	}
 	// The base is parsed alone first, so that a later error is about a parameter and cannot quote the
 	// password.
-	login, err := parseURI(base+withoutTLS, nil)
+	login, err := parseURI(base, []string{withoutTLS}, nil)
 	if err != nil {
 		return nil, errURI
 	}
@@ -54,7 +54,7 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	if found.foundCA != "" || effective.ignoresCA(found.uri) {
 		pairs = append(pairs, "sslrootcert="+strings.ReplaceAll(url.QueryEscape(found.foundCA), "+", "%20"))
 	}
-	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), nil)
+	parsed, err := parseURI(base, pairs, nil)
 	if cause := errors.Unwrap(err); cause != nil {
 		if unread, ok := errors.AsType[*fs.PathError](cause); ok { // PGSSLKEY may hold the key in place of its path.
 			cause = errors.New(strings.ReplaceAll(cause.Error(), unread.Error(), unread.Err.Error()))

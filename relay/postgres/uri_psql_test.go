@@ -106,6 +106,18 @@ func TestURLsOfORMsAndShellsConnect(t *testing.T) {
 	require.NoError(t, err)
 }
 
+func TestURLParameterMayEndInAQuestionMark(t *testing.T) {
+	d := database.New(t)
+	database.Exec(t, d.Connect(t, d.Role), "ALTER ROLE CURRENT_USER PASSWORD 'really?'")
+	login := "postgresql://" + database.Server(t).Address() + "/" + d.Name + "?user=" + d.Role
+	for i, form := range []string{
+		login + "&password=really?", "jdbc:" + login + "&password=really?&sslmode=require", login + "&password=really%3F&application_name=who?",
+	} {
+		_, err := connectByURL(t, settings.Database{}, form)
+		require.NoError(t, err, "form %d", i)
+	}
+}
+
 func TestUnusableURLNamesItsCauseAndNotItsPassword(t *testing.T) {
 	for url, cause := range map[string]string{
 		"postgres://app:madeupword@127.0.0.1:1/shop?sslmode=no-verify":      "parameter sslmode",

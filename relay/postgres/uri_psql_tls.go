@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/jackc/pgservicefile"
@@ -60,7 +59,7 @@ func (t tlsParameters) ignoresCA(url string) bool {
 			pairs = append(pairs, p.raw)
 		}
 	}
-	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), driverKeys)
+	parsed, err := parseURI(base, pairs, driverKeys)
 	if err != nil || t["sslrootcert"] == "system" {
 		return t.disablesTLS()
 	}
