@@ -88,35 +88,29 @@ func newTLSFront(t *testing.T, d damage) *tlsFront {
 	t.Helper()
 	ca := newAuthority(t)
 	secure, caFile := testnet.ServerTLS(t, ca, authority.Request{Hosts: []string{service.Loopback}}), file(t, ca.PEM())
-	socket, err := new(net.ListenConfig).Listen(t.Context(), "tcp", service.Loopback+":0")
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = socket.Close() })
+	server := testnet.NewFakeServer(t)
 	f := &tlsFront{
-		damage: d, address: socket.Addr().String(), plaintext: newCluster(t, kfake.SeedTopics(1, journalTopic)).ListenAddrs(),
+		damage: d, address: server.Address(), plaintext: newCluster(t, kfake.SeedTopics(1, journalTopic)).ListenAddrs(),
 		trust: func(c *publish.Config) { c.TLS = &settings.TLS{CAFile: caFile} },
 	}
-	go func() {
-		for conn, err := socket.Accept(); err == nil; conn, err = socket.Accept() {
-			raw := &rawConn{Conn: conn}
-			go f.serve(&damagedConn{tls.Server(raw, secure), raw})
-		}
-	}()
+	server.Handle(func(conn net.Conn) {
+		raw := &rawConn{Conn: conn}
+		f.serve(&damagedConn{tls.Server(raw, secure), raw})
+	})
 	return f
 }
 
 func (f *tlsFront) serve(client *damagedConn) {
-	defer client.raw.Close()
 	broker, err := net.Dial("tcp", f.plaintext[0])
 	if err != nil {
 		return
 	}
 	defer broker.Close()
-	for {
-		request := readMessage(client)
-		if _, err := broker.Write(request); err != nil || request == nil {
+	for request := readMessage(client); request != nil; request = readMessage(client) {
+		response := forward(request, broker, f.address)
+		if response == nil {
 			return
 		}
-		response := bytes.ReplaceAll(readMessage(broker), advertised(f.plaintext[0]), advertised(f.address))
 		if kmsg.Key(binary.BigEndian.Uint16(request[4:])) == kmsg.Produce && f.toDamage.Add(-1) >= 0 {
 			f.damage(client, response)
 			return
@@ -125,6 +119,18 @@ func (f *tlsFront) serve(client *damagedConn) {
 			return
 		}
 	}
+}
+
+// forward returns the broker's response with the stand-in's address in place of the broker's. It
+// returns nil if the broker has gone. The stand-in must then hang up too, or a late ping would wait
+// for a response until after the tests have ended.
+func forward(request []byte, broker net.Conn, address string) []byte {
+	_, _ = broker.Write(request) // The read fails too.
+	response := readMessage(broker)
+	if response == nil {
+		return nil
+	}
+	return bytes.ReplaceAll(response, advertised(broker.RemoteAddr().String()), advertised(address))
 }
 
 // readMessage returns a message with its length prefix, or nil.
