@@ -16,7 +16,7 @@ func TestDoubtfulTables(t *testing.T) {
 	buildProgram(t)
 	tests := map[string]func(*user){
 		"two keys": testTwoKeys, "claim": testClaimIsNoMark, "claim with a due time": testClaimWithDueTime,
-		"late mark": testLateMark, "broken envelope": testBrokenEnvelope,
+		"late mark": testLateMark, "broken envelope": testBrokenEnvelope, "noted topic": testNotedTopic,
 	}
 	for _, columnType := range []string{"json", "jsonb", "text", "varchar(99)", "bytea"} {
 		tests["twice in "+columnType] = func(u *user) { testSerializedTwice(u, columnType) }
@@ -27,7 +27,7 @@ func TestDoubtfulTables(t *testing.T) {
 			testOldFailedRows(u, way, "sent_at timestamptz, failed_at timestamptz", "now()", "NULL, now()")
 		}
 	}
-	for name, test := range effort.Only(tests, "twice in jsonb", "discard in rows") {
+	for name, test := range effort.Only(tests, "twice in jsonb", "discard in rows", "noted topic") {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(newUser(t))
@@ -95,6 +95,21 @@ func testTwoKeys(u *user) {
 	u.requireQuestion("key")
 	u.edit("    key: key")
 	u.requirePublished("", "k 1")
+}
+
+// The old publisher has noted each row's topic after sending it.
+func testNotedTopic(u *user) {
+	u.sql(`CREATE TABLE outbox (id serial PRIMARY KEY, key text, route text NOT NULL, payload text, sent bool, kafka_topic text, kafka_offset bigint);
+		INSERT INTO outbox (key, route, payload, sent, kafka_topic, kafka_offset) VALUES
+			('k', 'orders', '1', true, 'orders', 0), ('k', 'outbox.event.order', '2', true, 'outbox.event.order', 0);
+		INSERT INTO outbox (key, route, payload) VALUES ('k', 'orders', '3'), ('k', 'outbox.event.order', '4')`)
+	u.requireQuestion("topic")
+	require.Contains(u.t, u.file(), "Does your application fill kafka_topic")
+	u.edit(`    topic: ""`)
+	u.run(`echo 'topicFrom: {template: "{route}"}' >>relay.yaml`)
+	u.requirePublished("", "k 3")
+	u.topic = "outbox.event.order"
+	require.Equal(u.t, []string{"k 4"}, u.records())
 }
 
 func testEmptyKeys(u *user) {

@@ -285,7 +285,7 @@ func TestTablePartitionedByItsMarkCannotWork(t *testing.T) {
 
 func TestDoubtsInTheSample(t *testing.T) {
 	const base, column = "id int!, payload text, ", "mapping.columns."
-	const dated = base + "created_at time!, "
+	const dated, noted = base + "created_at time!, ", base + "key text, sent bool!, kafka_topic text, "
 	for name, test := range map[string]struct {
 		question string
 		table    Table
@@ -302,6 +302,11 @@ func TestDoubtsInTheSample(t *testing.T) {
 		"the topic as a type": {column + "topic", table(base+"sent bool!, event_type text", "1|x|true|orders")},
 		"an unused topic":     {column + "topic", table(base+"sent bool!, topic text, kind text", "1|x|true|-|orders")},
 		"topics that agree":   {"", table(base+"sent bool!, topic text, kind text", "1|x|true|orders|orders")},
+		"a noted topic":       {column + "topic", table(noted+"kafka_offset int", "1|x|k|true|orders|7", "2|x|k|true|refunds|3")},
+		"offset 0 by default": {column + "topic", table(noted+"offset_value int!=0", "1|x|k|true|orders|7", "2|x|k|true|refunds|3")},
+		"one noted topic":     {"", table(noted+"kafka_offset int", "1|x|k|true|orders|7", "2|x|k|false|-|-")},
+		"topics, no offset":   {"", table(base+"sent bool!, kafka_topic text", "1|x|true|orders", "2|x|true|refunds")},
+		"a required topic":    {"", table(base+"key text, sent bool!, topic text!, kafka_offset int", "1|x|k|true|orders|7", "2|x|k|true|refunds|3")},
 		"two payloads":        {column + "payload", table("id int!, body text, data text")},
 		"two event ids":       {column + "eventID", table(base + "event_id uuid!, message_id uuid!")},
 		"two headers":         {column + "headers", table(base + "properties json, attributes json")},
