@@ -74,6 +74,13 @@ func (g *Guard) Allows(clusterID string) bool {
 	return allowed != nil && *allowed == clusterID
 }
 
+// AllowsLatestCluster is Allows for the id that a broker has named last. It is false until the
+// broker has passed a health check.
+func (g *Guard) AllowsLatestCluster() bool {
+	id := g.clusterID.Load()
+	return id != nil && g.Allows(*id)
+}
+
 // SetPublished says that the relay has published an event.
 func (g *Guard) SetPublished() { g.hasPublished.Store(true) }
 
