@@ -241,7 +241,7 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 		message += remedies.SuggestionNote(showLog)
 	case failure.Code.IsMappingMismatch(failure.Details):
 		message += "; this prints the Job's log: " + showLog
-	case failure.Code == problem.MarkChanged:
+	case failure.Code == problem.MarkChanged && !slices.Contains(failure.Details, problem.DetailRetention):
 		message += "; suspending deletes the Job, so first copy that SQL from " + showLog
 	default:
 		shortestDelay = shortestProvisionDelay

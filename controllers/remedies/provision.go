@@ -35,6 +35,7 @@ func Provision(spec *v1beta1.OutboxRelaySpec, f report.ProvisionFailure) Remedy 
 	isOutboxMissing := f.Code == problem.TableMissing && !hasOwnMessage
 	// DatabaseFailed is the catch-all for failed statements, not for failed connections.
 	isConnectionProblem := problem.Database.Has(f.Code) && f.Code != problem.DatabaseFailed
+	columnsAwaitRetention := f.Code == problem.ColumnsMissing && slices.Contains(f.Details, problem.DetailRetention)
 	switch {
 	case f.Step == report.StepSameDatabase:
 		return failed(problem.NeedsUser,
@@ -53,7 +54,7 @@ func Provision(spec *v1beta1.OutboxRelaySpec, f report.ProvisionFailure) Remedy 
 			"replicas, and ask for no more replicas than there are brokers")
 	case f.Step == report.StepBroker && problem.Broker.Has(f.Code):
 		return asForRelays(problem.Broker)
-	case f.Step == report.StepTable && (f.Code == problem.StatusUnmapped || slices.Contains(f.Details, problem.DetailRetention)):
+	case f.Step == report.StepTable && (f.Code == problem.StatusUnmapped || columnsAwaitRetention):
 		return Remedy{conditions.ReasonExistingRows, problem.NeedsUser, existingRows(spec, f.Details)}
 	case f.Step == report.StepTable && isOutboxMissing:
 		return failed(problem.NeedsUser, "table "+TableName(spec)+" cannot be created: "+whyNotCreated(f.Details)+seeJobLog)

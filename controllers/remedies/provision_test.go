@@ -45,6 +45,16 @@ func TestStatusAsksForRetentionBesideExistingRows(t *testing.T) {
 	require.Contains(t, withoutJob, "set spec.retention.policy")
 }
 
+func TestStatusAsksForRetentionBeforeAMoveToShards(t *testing.T) {
+	t.Parallel()
+	spec := &v1beta1.OutboxRelaySpec{Provision: v1beta1.Provision{Table: &v1beta1.ProvisionTable{}}}
+	details := []string{problem.DetailNewMarkPrefix + "sentAt_sent_at", problem.DetailOldMarkPrefix + "status_phase", problem.DetailRetention}
+	remedy := Provision(spec, report.ProvisionFailure{Step: report.StepTable, Code: problem.MarkChanged, Details: details})
+	require.Equal(t, "MarkChanged", remedy.Reason)
+	require.Regexp(t, `from status "phase" to sentAt "sent_at": .*first set spec.retention.policy`, remedy.Message)
+	require.NotContains(t, remedy.Message, "SQL", "none is printed yet")
+}
+
 func TestRefusedTopicIsNotBlamedOnReplicasAlone(t *testing.T) {
 	t.Parallel()
 	message := Provision(&v1beta1.OutboxRelaySpec{Topic: "orders"}, report.ProvisionFailure{Step: report.StepTopic}).Message

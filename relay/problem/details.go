@@ -42,8 +42,8 @@ const (
 	DetailMarkLost = "markLost"
 	// DetailMarkUnfinished marks a ColumnsMissing whose sentAt still exists under its interim name.
 	DetailMarkUnfinished = "markUnfinished"
-	// DetailRetention marks a ColumnsMissing or StatusUnmapped of a table that must not be changed
-	// until retention.policy is set.
+	// DetailRetention marks a ColumnsMissing, StatusUnmapped or MarkChanged of a table that must not
+	// be changed until retention.policy is set.
 	DetailRetention = "retention"
 	// DetailServed marks a mapping mismatch of a table that relays have served.
 	DetailServed = "served"
@@ -99,6 +99,9 @@ const RefusedTimestamp = "the timestamps of records come from the relay's clock,
 
 // RetentionChoices follows each request to set retention.policy.
 const RetentionChoices = "Keep leaves published rows in the table, and Delete removes them, including columns that are not sent"
+
+// RetentionOfShards says why a fleet that moves to claims by shard must set retention.policy.
+const RetentionOfShards = "because claims in rows keep published rows by default, and claims by shard delete them: " + RetentionChoices
 
 // SentSecondsDetail returns the detail of a RetentionMissing whose table keeps its rows for a time.
 func SentSecondsDetail(seconds int) string { return fmt.Sprint("sentSeconds_", seconds) }

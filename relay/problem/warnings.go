@@ -21,6 +21,8 @@ var (
 		Dependency: Schema, Severity: Blocking, Recovery: NeedsUser,
 		Message: "spec.mapping changes what marks a row of table {table} as published{markChange}: correct spec.mapping, " +
 			"or to change the mark on purpose, suspend the fleet and run the SQL that schema check prints for the new settings",
+		Variants: []Variant{{DetailRetention, "spec.mapping changes what marks a row of table {table} as published{markChange}: " +
+			"correct spec.mapping, or to move to claims by shard on purpose, first set spec.retention.policy, " + RetentionOfShards}},
 		Meaning: "The mapping has another `sentAt`, `failedAt`, status column or status value than the relays' indexes were built for, " +
 			"so published rows could be sent again, or new ones never.",
 		Action: "Correct `spec.mapping`, or [confirm the change](../guides/tables.md#change-what-marks-a-row-as-published).",

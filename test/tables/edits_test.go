@@ -113,26 +113,32 @@ type editHistory struct {
 	// accepted is the latest manifest for which apply has succeeded.
 	current, accepted manifest
 	inserted          int
-	// keepsRows says that the latest retention that apply or a relay has accepted keeps published
-	// rows.
+	// keepsRows says that the retention which the table should have stored keeps published rows.
 	keepsRows bool
+	// hasChosenDelete says that apply or a relay has once accepted a written Delete.
+	hasChosenDelete bool
+	// isServedByShard says that a relay has claimed by shard.
+	isServedByShard bool
 }
 
 // mayDelete says whether the user has asked for published rows to be deleted at once.
 func (h *editHistory) mayDelete() bool {
-	return !h.current.inRows && (h.current.retention == deleteRows || (h.current.retention == "" && !h.keepsRows))
+	deletesByDefault := h.current.retention == "" && h.hasChosenDelete && !h.keepsRows
+	return !h.current.inRows && (h.current.retention == deleteRows || deletesByDefault)
 }
 
 // noteRetention checks a command's verdict on the retention, and remembers an accepted answer.
-// Claims in rows store none.
-func (h *editHistory) noteRetention(said string, err error) {
+// Claims in rows store none, and on a table that relays serve, only a relay stores a first one.
+func (h *editHistory) noteRetention(command, said string, err error) {
 	isLost := !h.current.inRows && h.current.retention == "" && h.keepsRows
 	if !isLost {
 		require.NotContains(h.t, said, lacksRetention)
 	}
 	require.False(h.t, isLost && err == nil, "settings without a retention were accepted")
 	if err == nil && !h.current.inRows && h.current.retention != "" {
-		h.keepsRows = h.current.retention != deleteRows
+		awaitsRollout := command != drain && h.isServedByShard && !h.keepsRows
+		h.keepsRows = h.current.retention != deleteRows && !awaitsRollout
+		h.hasChosenDelete = h.hasChosenDelete || h.current.retention == deleteRows
 	}
 }
 
@@ -221,7 +227,7 @@ func (h *editHistory) apply() (succeeds bool) {
 	before, command := database.Query[int](h.t, h.db, countObjects), h.oneOf(apply, provision)+h.flags
 	_, said, err := h.try(command)
 	h.t.Log(command, err)
-	h.noteRetention(said, err)
+	h.noteRetention(command, said, err)
 	if err == nil {
 		h.accepted = h.current
 	} else if strings.Contains(said, "what marks a row as published") {
@@ -232,6 +238,11 @@ func (h *editHistory) apply() (succeeds bool) {
 
 // confirm runs the SQL that the check prints for a changed mark, if there is any.
 func (h *editHistory) confirm() {
+	if h.accepted.inRows && !h.current.inRows && h.current.retention == "" {
+		require.Empty(h.t, h.sqlOfChangedMark(), "the move to shards has not asked for a retention")
+		h.current.retention = keepRows
+		h.write(h.current)
+	}
 	if !h.current.fitsTheApplication() || !h.runSQLOfChangedMark(wasRight) {
 		return
 	}
@@ -250,7 +261,7 @@ func (h *editHistory) confirm() {
 
 func (h *editHistory) mustApply() {
 	_, said := h.run(apply + h.flags)
-	h.noteRetention(said, nil)
+	h.noteRetention(apply, said, nil)
 	h.accepted = h.current
 }
 
@@ -280,7 +291,8 @@ func (h *editHistory) drain() {
 	}
 	rowsBefore, sentBefore := rows(), h.sent()
 	_, said, err := h.try(drain)
-	h.noteRetention(said, err)
+	h.noteRetention(drain, said, err)
+	h.isServedByShard = h.isServedByShard || (err == nil && !h.current.inRows)
 	sent, left := h.sent(), rows()
 	sentNow := sent[len(sentBefore):]
 	h.t.Log("drain:", sentNow, err)
