@@ -1,7 +1,6 @@
 package schema_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -28,24 +27,33 @@ func storesKeep(t *testing.T, d database.Database) bool {
 
 func TestRetentionIsStoredOnceTheServerAllowsIt(t *testing.T) {
 	t.Parallel()
-	for name, fault := range map[string]struct{ begin, end string }{
-		"a lock":          {"BEGIN; SELECT FROM relayfleet_crashes FOR SHARE", "COMMIT"},
-		"read-only":       {"ALTER ROLE {role} SET default_transaction_read_only = on", "ALTER ROLE {role} RESET ALL"},
-		"a refused login": {"ALTER ROLE {role} NOLOGIN", "ALTER ROLE {role} LOGIN"},
+	// Each fault returns the function that ends it.
+	for name, begin := range map[string]func(*testing.T, database.Database, *postgres.DB) func(){
+		"a lock": func(t *testing.T, d database.Database, _ *postgres.DB) func() {
+			database.Exec(t, d.Owner, "BEGIN; SELECT FROM relayfleet_crashes FOR SHARE")
+			return func() { database.Exec(t, d.Owner, "COMMIT") }
+		},
+		"read-only sessions": func(t *testing.T, _ database.Database, db *postgres.DB) func() {
+			for _, conn := range db.Pool().AcquireAllIdle(t.Context()) {
+				database.Exec(t, conn.Conn(), "SET default_transaction_read_only = on")
+				conn.Release()
+			}
+			return db.Reconnect
+		},
+		"a refused login": func(t *testing.T, d database.Database, db *postgres.DB) func() {
+			execAsSuperuser(t, d, "ALTER ROLE %role NOLOGIN")
+			db.Reconnect()
+			return func() { execAsSuperuser(t, d, "ALTER ROLE %role LOGIN") }
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := newQueue(t)
 			checker, db := startKeepingRelay(t, d)
-			superuser, withRole := d.Connect(t, "postgres"), strings.NewReplacer("{role}", d.Role)
-
-			database.Exec(t, superuser, withRole.Replace(fault.begin))
-			db.Reconnect()
+			end := begin(t, d, db)
 			err := checker.RecordRetention(t.Context())
 			require.False(t, storesKeep(t, d), "the fault has had no effect: %v", err)
-
-			database.Exec(t, superuser, withRole.Replace(fault.end))
-			db.Reconnect()
+			end()
 			require.NoError(t, checker.RecordRetention(t.Context()))
 			require.True(t, storesKeep(t, d))
 		})
