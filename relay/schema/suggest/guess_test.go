@@ -304,6 +304,8 @@ func TestDoubtsInTheSample(t *testing.T) {
 		"topics that agree":   {"", table(base+"sent bool!, topic text, kind text", "1|x|true|orders|orders")},
 		"a noted topic":       {column + "topic", table(noted+"kafka_offset int", "1|x|k|true|orders|7", "2|x|k|true|refunds|3")},
 		"offset 0 by default": {column + "topic", table(noted+"offset_value int!=0", "1|x|k|true|orders|7", "2|x|k|true|refunds|3")},
+		"another noted topic": {column + "topic", table(noted+"kafka_offset int", "1|x|k|true|refunds|3")},
+		"a default topic":     {column + "topic", table(base+"key text, sent bool!, topic text='orders'::text, offset int", "1|x|k|true|refunds|3")},
 		"one noted topic":     {"", table(noted+"kafka_offset int", "1|x|k|true|orders|7", "2|x|k|false|-|-")},
 		"topics, no offset":   {"", table(base+"sent bool!, kafka_topic text", "1|x|true|orders", "2|x|true|refunds")},
 		"a required topic":    {"", table(base+"key text, sent bool!, topic text!, kafka_offset int", "1|x|k|true|orders|7", "2|x|k|true|refunds|3")},
