@@ -63,8 +63,8 @@ func SecondJournal(f facts.Facts) []Finding {
 		Code: problem.SecondJournal, Severity: Warning,
 		Message: "relays use the journal " + f.Journal().SQL() + ", and there is a second one, " + second.SQL() + ". " + content,
 		Advice: "keep only " + shared.SQL() + ", which can serve every outbox: let the outboxes that use " + beside.SQL() +
-			" drain, stop their relays, drop that table, and run schema apply --delivery ExactlyOnce --role ROLE for each. " +
-			"Print the DDL of further outboxes with --own-schema",
+			" drain, stop their relays, drop that table, and run schema apply --delivery ExactlyOnce --role ROLE for each, " +
+			"with its settings in --config. Print the DDL of further outboxes with --own-schema",
 	}}
 }
 
