@@ -281,6 +281,7 @@ func (h *editHistory) ignoreWarning() {
 	_, log := h.run("timeout --foreground --preserve-status 19 " + strings.NewReplacer("exec ", "", " --drain", "").Replace(drain))
 	require.Equal(h.t, before, h.rowsAsJSON(), "rows were deleted")
 	require.Contains(h.t, log, "Retention deletes no marked row")
+	h.noteRetention(drain, log, nil)
 }
 
 // drain lets the application write and a relay work, and checks what that has sent and deleted.
